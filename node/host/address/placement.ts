@@ -15,15 +15,16 @@ export interface Placement {
   readonly source: string;
 }
 
+const isV4 = (cidr: string): boolean => isIPv4(stripCidrPrefix(cidr));
+
 /**
  * A prefix other than the subnet's would add a route, which diverts this machine's own connections. A host prefix adds none.
  * In IPv4 even the subnet's is unsafe: if the machine's address is removed and added again, the virtual one becomes the primary.
  */
 function withSafePrefix(neighbour: LocalAddress | undefined, cidr: string): string {
   if (!neighbour || cidr.endsWith('/128')) return cidr;
-  return isIPv4(stripCidrPrefix(cidr))
-    ? `${stripCidrPrefix(cidr)}/32`
-    : neighbour.cidr.replace(/^[^/]+/, stripCidrPrefix(cidr));
+  const address = stripCidrPrefix(cidr);
+  return isIPv4(address) ? `${address}/32` : neighbour.cidr.replace(/^[^/]+/, address);
 }
 
 /** `unplaced` is an address that fits no interface. `service.addresses` must not be empty. */
@@ -31,15 +32,14 @@ export function placeAddresses(
   service: Pick<ServiceSettings, 'addresses' | 'interface'>,
   local: readonly LocalAddress[],
 ): Placement | { readonly unplaced: string } {
-  const isV4 = (cidr: string): boolean => isIPv4(stripCidrPrefix(cidr));
   const ownAddresses = local.filter(
     ({ device, cidr }) =>
       device === (service.interface ?? device) &&
       !service.addresses.some((virtual) => isSameHost(virtual, cidr)),
   );
-  const ordered = service.addresses.toSorted((a, b) => Number(isV4(b)) - Number(isV4(a)));
+  const ipv4First = service.addresses.toSorted((a, b) => Number(isV4(b)) - Number(isV4(a)));
   const placed: (LocalAddress & { source: string })[] = [];
-  for (const cidr of ordered) {
+  for (const cidr of ipv4First) {
     // A named interface takes any address, but VRRP needs a source address of the same family as the first.
     const onNamedInterface = ownAddresses.find(
       (candidate) => service.interface && (placed.length > 0 || isV4(candidate.cidr) === isV4(cidr)),

@@ -22,11 +22,14 @@ export async function findHolder(address: string): Promise<string | null> {
   const socket = createSocket(isIP(address) === 6 ? 'udp6' : 'udp4').unref();
   await new Promise((resolve) => socket.send('', DISCARD_PORT, address, resolve));
   try {
-    for (const deadlineMs = performance.now() + TIMEOUT_MS; ; await sleep(POLL_MS)) {
+    const deadlineMs = performance.now() + TIMEOUT_MS;
+    for (;;) {
       const output = await runProgram('/', 'ip', '-json', 'neighbour', 'show', 'to', address);
-      const [{ lladdr = null, state = [] } = {}] = JSON.parse(output) as Neighbour[];
+      const [neighbour] = JSON.parse(output) as Neighbour[];
+      const { lladdr: macAddress = null, state = [] } = neighbour ?? {};
       if (state.includes('FAILED')) return null;
-      if (state.includes('REACHABLE') || performance.now() > deadlineMs) return lladdr;
+      if (state.includes('REACHABLE') || performance.now() > deadlineMs) return macAddress;
+      await sleep(POLL_MS);
     }
   } finally {
     socket.close();

@@ -12,6 +12,7 @@ import type { FailedStart, ProcessProgress } from './supervisor-client.ts';
 const AWAITED_PROCESSES: readonly ProcessName[] = ['ledger', 'hsm', 'keys', 'protect'];
 
 const isPending = ({ problem }: PendingStart): boolean => problem === undefined;
+const isReady = ({ problem }: PendingStart): boolean => problem === null;
 
 export class StartMonitor {
   readonly #processes: ReadonlyMap<ProcessName, Pick<SupervisedProcess, 'getPid'>>;
@@ -55,11 +56,7 @@ export class StartMonitor {
       getActivity: () =>
         readActivity(start.getPid(), ...listAwaited().map((name) => this.#processes.get(name)?.getPid())),
       hasAdvanced: () => {
-        const blocker = listAwaited()
-          .map((name) => this.#starts.get(name))
-          .find((other) => other !== undefined && other.problem !== null);
-        if (blocker?.problem)
-          start.fail(`It is ${start.status.text}, and ${blocker.name} has failed to start.`);
+        this.#failIfBlocked(start, listAwaited());
         const previous = steps;
         steps = Math.max(steps, countSteps());
         return steps > previous;
@@ -69,5 +66,13 @@ export class StartMonitor {
         start.fail(`It ${describeHang(hang)}${text === '' ? '' : ` (${text})`}.`);
       },
     });
+  }
+
+  /** Fails `start` if the first of the `awaited` processes that is not ready has failed. */
+  #failIfBlocked(start: PendingStart, awaited: readonly ProcessName[]): void {
+    const blocker = awaited
+      .map((name) => this.#starts.get(name))
+      .find((other) => other !== undefined && !isReady(other));
+    if (blocker?.problem) start.fail(`It is ${start.status.text}, and ${blocker.name} has failed to start.`);
   }
 }

@@ -10,6 +10,7 @@ import type { ZxcvbnFactory } from '@zxcvbn-ts/core';
 /** 100 times zxcvbn's "very strong" threshold, which assumes a server's slow hash rather than years of offline attack. */
 const GUESSES_MIN = 1e12;
 const CHARACTERS_MAX = 64; // zxcvbn's time is superlinear, and a longer password is strong enough.
+const NAME_CHARS_MIN = 3;
 const LANGUAGES = ['en', 'de', 'nl', 'fr'];
 
 let estimator: Promise<ZxcvbnFactory> | null = null;
@@ -21,6 +22,7 @@ async function loadEstimator(): Promise<ZxcvbnFactory> {
 
 /** Names of months and weekdays. */
 function listCalendarWords(): string[] {
+  // One day in each month. Together they fall on every weekday.
   const days = Array.from({ length: 12 }, (_, month) => Date.UTC(2024, month, 1 + month));
   return LANGUAGES.flatMap((language) =>
     days.flatMap((day) => [
@@ -40,7 +42,7 @@ export async function isGuessable(
   estimator ??= loadEstimator();
   const names = addresses.flatMap((address) => address.toLowerCase().split(/[^\p{L}\p{N}]+/u));
   cachedCalendarWords ??= [...new Set(listCalendarWords().map((word) => word.toLowerCase()))];
-  const words = [...cachedCalendarWords, ...names.filter((name) => name.length > 2)];
+  const words = [...cachedCalendarWords, ...names.filter((name) => name.length >= NAME_CHARS_MIN)];
   const text = [...password].slice(0, CHARACTERS_MAX).join('');
   return (await estimator).check(text, words).guesses < guessesMin;
 }

@@ -8,10 +8,19 @@ export const TOTP_STEP_MS = 30_000;
 const STEP_WINDOW = [0, -1, 1] as const;
 const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'; // RFC 4648 §6
 
+function encodeBase32(bytes: Uint8Array): string {
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
+  return (bits.match(/.{5}/g) ?? []).map((group) => BASE32[Number.parseInt(group, 2)]).join('');
+}
+
+function decodeBase32(text: string): Buffer {
+  const bits = [...text].map((character) => BASE32.indexOf(character).toString(2).padStart(5, '0')).join('');
+  return Buffer.from((bits.match(/.{8}/g) ?? []).map((group) => Number.parseInt(group, 2)));
+}
+
 /** Returns Base32, which apps accept as typed input. */
 export function newTotpSecret(): string {
-  const bits = [...randomBytes(SECRET_BYTES)].map((byte) => byte.toString(2).padStart(8, '0')).join('');
-  return (bits.match(/.{5}/g) ?? []).map((group) => BASE32[Number.parseInt(group, 2)]).join('');
+  return encodeBase32(randomBytes(SECRET_BYTES));
 }
 
 /** The content of the QR code (github.com/google/google-authenticator/wiki/Key-Uri-Format). */
@@ -22,14 +31,12 @@ export function totpUri(secret: string, issuer: string, account: string): string
 
 /** The code for one 30-second step (RFC 4226 §5.3). */
 export function totpCode(secret: string, step: number): string {
-  const bits = [...secret]
-    .map((character) => BASE32.indexOf(character).toString(2).padStart(5, '0'))
-    .join('');
-  const key = Buffer.from((bits.match(/.{8}/g) ?? []).map((byteBits) => Number.parseInt(byteBits, 2)));
+  const key = decodeBase32(secret);
   const counter = Buffer.alloc(8);
   counter.writeBigUInt64BE(BigInt(step));
   const digest = createHmac('sha1', key).update(counter).digest();
-  const truncated = digest.readUInt32BE((digest.at(-1) ?? 0) & 15) & 0x7fff_ffff;
+  const offset = (digest.at(-1) ?? 0) & 0x0f;
+  const truncated = digest.readUInt32BE(offset) & 0x7fff_ffff;
   return String(truncated % 10 ** DIGITS).padStart(DIGITS, '0');
 }
 

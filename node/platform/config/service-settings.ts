@@ -14,15 +14,23 @@ const DNS_NAME = /^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z][a-z0-9-]{0,6
 const NOT_ASSIGNABLE =
   /^(?:0\.|127\.|2(?:2[4-9]|[3-5]\d)\.|ff[0-9a-f]{2}:|fe[89ab][0-9a-f]:|[0:]+1?$|[0:]+:ffff:)/i;
 
+const IPV4_BITS = 32;
+const IPV6_BITS = 128;
+
+function isNetworkOrBroadcast(ipv4Address: string, prefixLength: number): boolean {
+  const subnetSize = 2 ** (IPV4_BITS - prefixLength);
+  if (subnetSize <= 2) return false; // A /31 has neither (RFC 3021), and nor does a /32.
+  const host = ipv4Address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0) % subnetSize;
+  return host === 0 || host === subnetSize - 1;
+}
+
 export function isVirtualAddress(text: string): boolean {
   const [, address = '', prefix] = /^([0-9a-f.:]+)\/([1-9]\d{0,2})$/i.exec(text) ?? [];
   const version = isIP(address);
-  if (version === 0 || NOT_ASSIGNABLE.test(address) || Number(prefix) > (version === 4 ? 32 : 128))
-    return false;
-  if (version === 6 || Number(prefix) > 30) return true;
-  const size = 2 ** (32 - Number(prefix));
-  const host = address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0) % size;
-  return host !== 0 && host !== size - 1; // The subnet's network and broadcast addresses.
+  if (version === 0 || NOT_ASSIGNABLE.test(address)) return false;
+  const prefixLength = Number(prefix);
+  if (version === 6) return prefixLength <= IPV6_BITS;
+  return prefixLength <= IPV4_BITS && !isNetworkOrBroadcast(address, prefixLength);
 }
 
 export const serviceSettings = z.strictObject({

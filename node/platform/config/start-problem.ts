@@ -15,10 +15,11 @@ export function formatSettingLocation({ file, shared = [] }: Settings, path: Pat
   const name = path.join('.');
   try {
     const yaml = file === undefined ? null : readYaml(readConfigText(file).text, { isLenient: true });
-    const isInFile = yaml !== null && 'value' in yaml && valueAt(yaml.value, path) !== undefined;
-    if (!isInFile && shared.some((entry) => `${name}.`.startsWith(`${entry}.`)))
-      return `shared setting ${name}`;
-    return yaml && 'value' in yaml ? `${file}:${yaml.getLine(path)}: ${name}` : name;
+    const parsed = yaml !== null && 'value' in yaml ? yaml : null;
+    const isInFile = parsed !== null && valueAt(parsed.value, path) !== undefined;
+    const isShared = shared.some((entry) => `${name}.`.startsWith(`${entry}.`));
+    if (isShared && !isInFile) return `shared setting ${name}`;
+    return parsed ? `${file}:${parsed.getLine(path)}: ${name}` : name;
   } catch {
     return name; // The file has changed since start-up.
   }

@@ -33,35 +33,40 @@ const BIND_ERRORS: Readonly<Record<string, string>> = {
   '775': 'this account is locked after too many wrong passwords',
 };
 
+const CLOSED_BEFORE_TLS =
+  'the server hung up before TLS began: if this is its port without TLS (usually 389), use ldap:// with StartTLS';
+const CLOSED_WITHOUT_RESPONSE =
+  'the server hung up without an answer: if this is its port for TLS (usually 636 or 3269), use ldaps://';
+
+type LdapError = Error & { readonly code?: unknown };
+
+const withMessage = ({ code }: LdapError, message: string): Error =>
+  Object.assign(new Error(message), { code });
+
+function findBindError(message: string): string | undefined {
+  const windowsCode = /\bdata ([0-9a-f]+)\b/i.exec(message)?.[1] ?? '';
+  return BIND_ERRORS[windowsCode.toLowerCase()];
+}
+
 /** Prefixes an LDAP error with its explanation and keeps its code. Other errors are returned unchanged. */
-export function describeLdapError(error: Error & { readonly code?: unknown }): Error {
+export function describeLdapError(error: LdapError): Error {
   const { code, message } = error;
   const explanation = typeof code === 'number' ? EXPLANATIONS[code] : undefined;
   if (explanation === undefined) return error;
-  const reason =
-    code === INVALID_CREDENTIALS
-      ? BIND_ERRORS[/\bdata ([0-9a-f]+)\b/i.exec(message)?.[1]?.toLowerCase() ?? '']
-      : null;
+  const bindError = code === INVALID_CREDENTIALS ? findBindError(message) : undefined;
+  if (bindError) return withMessage(error, bindError);
   const serverMessage = message.replace(/\s*Code: 0x[0-9a-f]+\s*$/i, '').trim();
-  return Object.assign(
-    new Error(reason || (serverMessage === '' ? explanation : `${explanation} (${serverMessage})`)),
-    { code },
-  );
+  return withMessage(error, serverMessage === '' ? explanation : `${explanation} (${serverMessage})`);
 }
 
 /** Explains a connection that closed before any LDAP response, which usually means TLS on a plaintext port or the reverse. */
-export function describeEarlyClose(error: Error & { readonly code?: unknown }, server: string): Error {
+export function describeEarlyClose(error: LdapError, server: string): Error {
   const { code, message } = error;
-  const toError = (explanation: string): Error => Object.assign(new Error(explanation), { code });
-  if (server.startsWith('ldaps:'))
-    return code === 'ERR_SSL_WRONG_VERSION_NUMBER' || /before secure TLS connection/.test(message)
-      ? toError(
-          'the server hung up before TLS began: if this is its port without TLS (usually 389), use ldap:// with StartTLS',
-        )
-      : error;
-  return /^(?:Connection closed before|Socket error)/.test(message)
-    ? toError(
-        'the server hung up without an answer: if this is its port for TLS (usually 636 or 3269), use ldaps://',
-      )
-    : error;
+  if (server.startsWith('ldaps:')) {
+    const isPlaintextPort =
+      code === 'ERR_SSL_WRONG_VERSION_NUMBER' || /before secure TLS connection/.test(message);
+    return isPlaintextPort ? withMessage(error, CLOSED_BEFORE_TLS) : error;
+  }
+  const isTlsPort = /^(?:Connection closed before|Socket error)/.test(message);
+  return isTlsPort ? withMessage(error, CLOSED_WITHOUT_RESPONSE) : error;
 }

@@ -42,8 +42,8 @@ export async function chooseProxy(
   resolver: NameResolver,
 ): Promise<ProxyChoice> {
   const name = host.replace(/\.+$/, '');
-  const domains = except.flatMap((entry) => (isRange(entry) ? [] : (parseExceptionDomain(entry) ?? [])));
-  if (domains.some((domain) => `.${name}`.endsWith(`.${domain}`))) return { isDirect: true };
+  if (isExceptedDomain(name, except)) return { isDirect: true };
+  // A string is the error code of a failed lookup.
   let resolved = isIP(host) ? [host] : await recordsOrErrorCode(resolver.resolveAddresses(host));
   if (typeof resolved === 'string' && INTERNAL_NAME.test(name))
     throw new BlockedAddressError(`${host} is an internal name`);
@@ -59,14 +59,21 @@ export async function chooseProxy(
       typeof (await recordsOrErrorCode(resolver.resolveNameServers(topLevelDomain))) !== 'string';
     return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };
   }
-  const ranges = parseAllowedRanges(except.filter(isRange));
-  if (resolved.some((address) => ranges?.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')))
-    return { isDirect: true };
+  if (hasExceptedAddress(resolved, except)) return { isDirect: true };
   if (!resolved.every(isAllowed)) throw new BlockedAddressError(`${host} resolves to a private address`);
   return { isDirect: false };
 }
 
-/** The records, or the error code. */
+function isExceptedDomain(name: string, except: readonly string[]): boolean {
+  const domains = except.flatMap((entry) => (isRange(entry) ? [] : (parseExceptionDomain(entry) ?? [])));
+  return domains.some((domain) => `.${name}`.endsWith(`.${domain}`));
+}
+
+function hasExceptedAddress(addresses: readonly string[], except: readonly string[]): boolean {
+  const ranges = parseAllowedRanges(except.filter(isRange));
+  return addresses.some((address) => ranges?.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4'));
+}
+
 async function recordsOrErrorCode(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
   const result = records.catch((error: NodeJS.ErrnoException) => error.code ?? 'EFAIL');
   return (await withTimeout(result, LOOKUP_TIMEOUT_MS)) ?? 'ETIMEOUT';

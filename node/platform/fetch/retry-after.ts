@@ -1,9 +1,14 @@
-import { HOUR_MS } from '#domain/kernel/time-units.ts';
+/** Honours `Retry-After` for callers that retry on a schedule of their own: the URL is not requested again before that time. */
+import { HOUR_MS, MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { FetchFailure } from './port.ts';
 
-/** Honours `Retry-After` for callers that retry on a schedule of their own: the URL is not requested again before that time. */
 const BACKOFFS_MAX = 1000;
 const BUSY_STATUSES = [429, 503];
+
+/** The default delay after a failed request. */
+const DEFAULT_DELAY_MS = MINUTE_MS;
+const DELAY_MS_MIN = SECOND_MS;
+const DELAY_MS_MAX = HOUR_MS; // A wrong header must not switch a server off for days.
 
 type Outcome = { readonly kind: string; readonly status?: number; readonly retryAtMs?: number };
 
@@ -17,7 +22,7 @@ export function createRetryAfterGate(nowMs: () => number): RetryAfterGate {
   return async (url, send) => {
     const backoff = backoffs.get(url);
     if (backoff && backoff.retryAtMs > nowMs()) {
-      const seconds = Math.ceil((backoff.retryAtMs - nowMs()) / 1000);
+      const seconds = Math.ceil((backoff.retryAtMs - nowMs()) / SECOND_MS);
       return {
         kind: 'failed',
         detail: `status ${backoff.status}; the server asked to wait ${seconds} s more`,
@@ -35,11 +40,6 @@ export function createRetryAfterGate(nowMs: () => number): RetryAfterGate {
   };
 }
 
-/** The default delay after a failed request. */
-const DEFAULT_DELAY_MS = 60_000;
-const DELAY_MS_MIN = 1000;
-const DELAY_MS_MAX = HOUR_MS; // A wrong header must not switch a server off for days.
-
 /** `retryAtMs`: from the server's `Retry-After`, if it sent one. */
 export function computeRetryTime(nowMs: number, retryAtMs?: number): number {
   if (retryAtMs === undefined) return nowMs + DEFAULT_DELAY_MS;
@@ -52,7 +52,7 @@ export function computeRetryTime(nowMs: number, retryAtMs?: number): number {
  */
 export function parseRetryAfter(field: string | undefined, nowMs: number): number | null {
   if (field === undefined) return null;
-  if (/^\d{1,9}$/.test(field)) return nowMs + Number(field) * 1000;
+  if (/^\d{1,9}$/.test(field)) return nowMs + Number(field) * SECOND_MS;
   // All three date formats begin with the day of the week and are in UTC; the oldest does not say so.
   const atMs = /^[a-z]{3}/i.test(field) ? Date.parse(field.replace(/( \d{4})$/, '$1 GMT')) : Number.NaN;
   return Number.isNaN(atMs) ? null : atMs;

@@ -2,6 +2,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 
 const READ_BYTES = 128 * 1024; // Searched in a few milliseconds.
+const LINE_FEED = 0x0a;
 
 /** Does nothing if the file does not exist. */
 export async function withFileForEdit(
@@ -37,24 +38,34 @@ export async function overwriteLines(
     );
     if (bytesRead === 0) break;
     rest = Buffer.concat([rest, buffer.subarray(0, bytesRead)]);
-    let lineStart = 0;
-    const changes: { from: number; to: number }[] = [];
-    for (let lineEnd = rest.indexOf(0x0a); lineEnd !== -1; lineEnd = rest.indexOf(0x0a, lineStart)) {
-      const edited = edit(rest.toString('utf8', lineStart, lineEnd));
-      if (edited !== null) {
-        rest.subarray(lineStart, lineEnd).fill(' ').write(edited);
-        const previous = changes.at(-1);
-        // Adjacent lines share a write.
-        if (previous?.to === lineStart - 1) previous.to = lineEnd;
-        else changes.push({ from: lineStart, to: lineEnd });
-      }
-      lineStart = lineEnd + 1;
-    }
+    const { changes, consumedBytes } = editBuffer(rest, edit);
     for (const { from, to } of changes) await file.write(rest, from, to - from, offset + from);
     isChanged ||= changes.length > 0;
-    offset += lineStart;
-    rest = rest.subarray(lineStart);
+    offset += consumedBytes;
+    rest = rest.subarray(consumedBytes);
   }
   if (isChanged) await file.datasync();
   return { offset, isChanged };
+}
+
+/** Edits the complete lines of `bytes` in place. Returns the changed ranges, and the size of those lines. */
+function editBuffer(bytes: Buffer, edit: (line: string) => string | null) {
+  const changes: { from: number; to: number }[] = [];
+  let lineStart = 0;
+  for (
+    let lineEnd = bytes.indexOf(LINE_FEED);
+    lineEnd !== -1;
+    lineEnd = bytes.indexOf(LINE_FEED, lineStart)
+  ) {
+    const edited = edit(bytes.toString('utf8', lineStart, lineEnd));
+    if (edited !== null) {
+      bytes.subarray(lineStart, lineEnd).fill(' ').write(edited);
+      const previous = changes.at(-1);
+      // Adjacent lines share a write.
+      if (previous?.to === lineStart - 1) previous.to = lineEnd;
+      else changes.push({ from: lineStart, to: lineEnd });
+    }
+    lineStart = lineEnd + 1;
+  }
+  return { changes, consumedBytes: lineStart };
 }

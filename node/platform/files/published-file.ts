@@ -1,5 +1,5 @@
 /**
- * Reads a snapshot file that `protect` publishes from the event log.
+ * Reads a snapshot file that another process publishes.
  *
  * The file is checked at most every CHECK_MS, unless the caller needs a fresher value. If it is missing or unreadable,
  * the last value is kept; before the first read, the value is null.

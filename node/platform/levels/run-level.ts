@@ -33,7 +33,9 @@ const POWER_ACTION_TIMEOUT_MS = 600_000; // If the host is still up by then, the
 function unlessExpired(state: RunLevelState | null | undefined): RunLevelState | null {
   if (!state) return null;
   const untilMs = state.power ? state.sinceMs + POWER_ACTION_TIMEOUT_MS : state.untilMs;
-  return untilMs !== undefined && (Date.now() >= untilMs || Date.now() < state.sinceMs) ? null : state;
+  if (untilMs === undefined) return state;
+  const nowMs = Date.now();
+  return nowMs >= untilMs || nowMs < state.sinceMs ? null : state;
 }
 
 export const writeRunLevel = (layout: Layout, state: RunLevelState): void =>

@@ -3,6 +3,8 @@ import type { z } from 'zod';
 import { toSingleLine } from '#domain/users/cell-values.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 
+const PROVIDER_TEXT_CHARS_MAX = 200;
+
 export type CloudFailureReason = 'sign-in' | 'secret-expired' | 'permission' | 'throttled' | 'other';
 
 export class CloudFailure extends Error {
@@ -25,7 +27,7 @@ export interface ApiResponse {
 
 /** The provider's text is untrusted, and ends up in alerts. */
 export const sanitiseProviderText = (text: string): string =>
-  toSingleLine(text.split(/[\r\n]| Trace ID:/)[0]!).slice(0, 200);
+  toSingleLine(text.split(/[\r\n]| Trace ID:/)[0]!).slice(0, PROVIDER_TEXT_CHARS_MAX);
 
 export function parseApiResponse<T>(schema: z.ZodType<T>, body: unknown): T {
   const result = schema.safeParse(body);

@@ -14,6 +14,7 @@ const SIGN_IN_CAUSES: Readonly<Record<string, string>> = {
   700027: 'the certificate has expired, or is not registered for the application',
   700024: "the gateway's clock is wrong",
 };
+const SECRET_EXPIRED = '7000222';
 
 interface EntraApplication {
   /** An origin, without a trailing slash. */
@@ -21,6 +22,18 @@ interface EntraApplication {
   readonly tenant: string;
   readonly clientId: string;
   readonly scope: string;
+}
+
+function toSignInFailure(error: string, description: string): CloudFailure {
+  const code = /^AADSTS(\d+)/.exec(description)?.[1] ?? '';
+  if (code === SECRET_EXPIRED)
+    return new CloudFailure(
+      'secret-expired',
+      `the client secret has expired: enter a new one (AADSTS${code})`,
+    );
+  const cause = SIGN_IN_CAUSES[code];
+  if (cause) return new CloudFailure('sign-in', `${cause} (AADSTS${code})`);
+  return new CloudFailure('sign-in', `sign-in failed: ${sanitiseProviderText(description || error)}`);
 }
 
 /** Throws `CloudFailure` if the plaintext secret is unusable. */
@@ -53,18 +66,6 @@ export function createEntraClient(
       scope,
       ...clientAuthentication(nowMs),
     }),
-    toSignInFailure(error, description) {
-      const code = /^AADSTS(\d+)/.exec(description)?.[1] ?? '';
-      if (code === '7000222')
-        return new CloudFailure(
-          'secret-expired',
-          'the client secret has expired: enter a new one (AADSTS7000222)',
-        );
-      const cause = SIGN_IN_CAUSES[code];
-      return new CloudFailure(
-        'sign-in',
-        cause ? `${cause} (AADSTS${code})` : `sign-in failed: ${sanitiseProviderText(description || error)}`,
-      );
-    },
+    toSignInFailure,
   };
 }

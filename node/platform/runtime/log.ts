@@ -10,9 +10,10 @@ import { formatReadableLine } from './readable-line.ts';
 
 export type Log = Logger;
 
-/** Syslog severities (RFC 5424 §6.2.1) for pino's levels: trace, debug, info, warn, error, fatal. */
-const SEVERITIES = [7, 7, 6, 4, 3, 2];
+/** Syslog severities (RFC 5424 §6.2.1) by pino's level, from trace (10) to fatal (60). */
+const SEVERITIES: Readonly<Record<string, number>> = { 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 };
 const ERROR_SEVERITY = 3;
+const STACK_FRAMES_MAX = 3;
 
 let stderr:
   | { readonly stream: pino.DestinationStream; readonly format: (line: string) => string }
@@ -21,7 +22,8 @@ let forwarder: ((line: string) => void) | undefined;
 
 /** A line that is not JSON comes from a crashing process, so it counts as an error. */
 export function parseSeverity(line: string): number {
-  return SEVERITIES[Number(/^\{"level":(\d)0,/.exec(line)?.[1]) - 1] ?? ERROR_SEVERITY;
+  const level = /^\{"level":(\d0),/.exec(line)?.[1] ?? '';
+  return SEVERITIES[level] ?? ERROR_SEVERITY;
 }
 
 /** systemd.exec(5): JOURNAL_STREAM, and SyslogLevelPrefix. */
@@ -66,5 +68,5 @@ export function createProcessLog(name: string): Log {
 /** The top stack frames, without the error message, which may contain untrusted input. */
 export function stackFrames(error: unknown): string[] {
   const lines = ((error as Error).stack ?? '').split('\n').map((line) => line.trim());
-  return lines.filter((line) => line.startsWith('at ')).slice(0, 3);
+  return lines.filter((line) => line.startsWith('at ')).slice(0, STACK_FRAMES_MAX);
 }

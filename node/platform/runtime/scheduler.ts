@@ -21,16 +21,20 @@ export interface Scheduler {
 
 export function startJobs(log: Pick<Log, 'warn'>, jobs: readonly Job[]): Scheduler {
   const stops = jobs.map((job) => startJob(log, job));
-  return { stop: async () => void (await Promise.all(stops.map((stop) => stop()))) };
+  return {
+    async stop() {
+      await Promise.all(stops.map((stopJob) => stopJob()));
+    },
+  };
 }
 
 function startJob(log: Pick<Log, 'warn'>, job: Job): () => Promise<void> {
-  let skip = !job.runAtStart;
+  let skipNextRun = !job.runAtStart;
   let lastError: string | undefined;
   const stop = poll(
     job.intervalMs,
     async (signal) => {
-      if (skip) skip = false;
+      if (skipNextRun) skipNextRun = false;
       else await job.run(signal);
       lastError = undefined;
     },

@@ -17,6 +17,7 @@ export function isOrphaned(): boolean {
   return process.channel !== undefined && SUPERVISOR_VARIABLE in process.env && !isSupervised();
 }
 
+const INIT_PID = 1;
 /** Service managers, in addition to process 1. */
 const SERVICE_MANAGERS =
   'systemd runsv s6-supervise supervise supervisord tini dumb-init docker-init catatonit'.split(' ');
@@ -26,16 +27,18 @@ export function isStartedAsService(): boolean {
   if (isatty(0)) return false;
   const isLaunched = process.env.SEALGATE_LAUNCHER === String(process.ppid); // deploy/sealgate.mjs
   const startedPid = isLaunched ? process.ppid : process.pid;
-  const parent = isLaunched
-    ? Number(/^PPid:\s*(\d+)/m.exec(readProcFile(startedPid, 'status'))?.[1])
-    : process.ppid;
-  return (
-    // systemd 248 and later set SYSTEMD_EXEC_PID to the process they started (systemd.exec(5)).
-    [1, Number(process.env.SYSTEMD_EXEC_PID)].includes(startedPid) ||
-    parent === 1 ||
-    SERVICE_MANAGERS.includes(readProcFile(parent, 'comm').trim()) ||
-    writesToJournal()
-  );
+  const parentPid = isLaunched ? readParentPid(startedPid) : process.ppid;
+  // systemd 248 and later set SYSTEMD_EXEC_PID to the process they started (systemd.exec(5)).
+  if (startedPid === INIT_PID || startedPid === Number(process.env.SYSTEMD_EXEC_PID)) return true;
+  return isServiceManager(parentPid) || writesToJournal();
+}
+
+function readParentPid(pid: number): number {
+  return Number(/^PPid:\s*(\d+)/m.exec(readProcFile(pid, 'status'))?.[1]);
+}
+
+function isServiceManager(pid: number): boolean {
+  return pid === INIT_PID || SERVICE_MANAGERS.includes(readProcFile(pid, 'comm').trim());
 }
 
 /**

@@ -10,7 +10,13 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { forwardLogLine, parseSeverity, setLogForwarder, writeLogLine } from '#node/platform/runtime/log.ts';
+import {
+  forwardLogLine,
+  type Log,
+  parseSeverity,
+  setLogForwarder,
+  writeLogLine,
+} from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { openSyslog } from './syslog-connection.ts';
 import { createSyslogSender, type SyslogSender } from './syslog-sender.ts';
@@ -25,27 +31,28 @@ const problemFile = (layout: Layout): string => join(layout.levels, 'syslog-prob
 /** The current forwarding problem, for the alert, or null. */
 export const readSyslogProblem = (layout: Layout): string | null => readTextIfExists(problemFile(layout));
 
+function recordProblem(layout: Layout, log: Log, problem: string | null): void {
+  try {
+    mkdirSync(layout.levels, { recursive: true, mode: FOLDER_MODE });
+    if (problem === null) rmSync(problemFile(layout), { force: true });
+    else writeFileSync(problemFile(layout), problem, { mode: FILE_MODE });
+  } catch (error) {
+    log.error({ error: (error as Error).message }, 'cannot record the syslog status');
+  }
+}
+
 /** Applies these settings. Returns true if newly started processes must send their lines through `relayChildLog`. */
 export function forwardLog({ settings, layout, log }: ProcessContext): boolean {
   const settingsKey = JSON.stringify([settings.logs, settings.hostname]);
   if (forwarding?.settingsKey === settingsKey) return forwarding.sender !== null;
   void forwarding?.sender?.close();
   const address = parseSyslogAddress(settings.logs.syslog ?? '');
-  const recordProblem = (problem: string | null): void => {
-    try {
-      mkdirSync(layout.levels, { recursive: true, mode: FOLDER_MODE });
-      if (problem === null) rmSync(problemFile(layout), { force: true });
-      else writeFileSync(problemFile(layout), problem, { mode: FILE_MODE });
-    } catch (error) {
-      log.error({ error: (error as Error).message }, 'cannot record the syslog status');
-    }
-  };
   const onState = (problem: string | null): void => {
     if (forwarding?.settingsKey !== settingsKey) return;
-    recordProblem(problem);
+    recordProblem(layout, log, problem);
     if (problem !== null) log.warn({ problem }, 'cannot send to the syslog server');
   };
-  recordProblem(null);
+  recordProblem(layout, log, null);
   const sender = address && createSyslogSender(() => openSyslog(address, settings), onState);
   forwarding = { settingsKey, sender };
   setLogForwarder((line) =>
