@@ -29,6 +29,14 @@ export const packageName = (folder: string): string => folder.split('node_module
 export const packageLicence = (lockfile: Lockfile, folder: string): string =>
   (lockfile[folder]?.license ?? '').replaceAll(' or ', ' OR ');
 
+/** Where Node looks for the package `name` on behalf of the one in `folder`, nearest first. */
+function listCandidateFolders(folder: string, name: string): string[] {
+  const nearest = join(folder, 'node_modules', name);
+  if (folder === '') return [nearest];
+  const parent = folder.slice(0, Math.max(0, folder.lastIndexOf('/node_modules/')));
+  return [nearest, ...listCandidateFolders(parent, name)];
+}
+
 /**
  * Resolves the dependencies of the package in `folder` as Node does. An optional dependency counts if it is installed
  * under `root`.
@@ -41,13 +49,12 @@ export function resolveDependencies(lockfile: Lockfile, folder: string, root: st
   return [...names]
     .filter((name) => !TYPE_ONLY_PACKAGES.includes(name))
     .flatMap((name) => {
-      for (let from = folder; ; from = from.slice(0, Math.max(0, from.lastIndexOf('/node_modules/')))) {
-        const candidate = join(from, 'node_modules', name);
-        if (lockfile[candidate] && existsSync(join(root, candidate))) return [candidate];
-        if (from !== '') continue;
-        if (name in optionalDependencies) return [];
-        throw new Error(`${name}, which ${folder || 'the program'} needs, is not installed`);
-      }
+      const installed = listCandidateFolders(folder, name).find(
+        (candidate) => lockfile[candidate] && existsSync(join(root, candidate)),
+      );
+      if (installed) return [installed];
+      if (name in optionalDependencies) return [];
+      throw new Error(`${name}, which ${folder || 'the program'} needs, is not installed`);
     });
 }
 

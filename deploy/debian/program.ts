@@ -13,15 +13,7 @@ export function buildInCheckout(): string {
   return ROOT;
 }
 
-/**
- * Builds from a clean copy, using only files known to git and packages from the lockfile. Earlier commits run as
- * TypeScript, as they did from a checkout.
- */
-export function buildCleanCopy(
-  { commit, dirty }: Source,
-  folder: string,
-  { isEarlierCommit = false } = {},
-): string {
+function copySource({ commit, dirty }: Source, folder: string): void {
   mkdirSync(folder);
   if (dirty) {
     const paths = runTool(ROOT, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard');
@@ -31,8 +23,18 @@ export function buildCleanCopy(
     runTool(ROOT, 'git', 'archive', '--output', `${folder}.tar`, commit);
     runTool(folder, 'tar', '-xf', `${folder}.tar`);
   }
+}
+
+/**
+ * Builds from a clean copy, using only files known to git and packages from the lockfile. Earlier commits run as
+ * TypeScript, as they did from a checkout.
+ */
+export function buildCleanCopy(source: Source, folder: string, { isEarlierCommit = false } = {}): string {
+  copySource(source, folder);
   if (isEarlierCommit && existsSync(join(folder, 'deploy/debian/units')))
-    throw new Error(`${commit} has units of its own: check it out, and run its own \`npm run package\``);
+    throw new Error(
+      `${source.commit} has units of its own: check it out, and run its own \`npm run package\``,
+    );
   installNpmPackages(folder);
   const viteConfig = { root: 'admin-ui', logLevel: 'warn', build: { license: { fileName: 'licenses.md' } } };
   runScript(folder, `await (await import('vite')).build(${JSON.stringify(viteConfig)})`);

@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url';
 /** The root of this checkout. */
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 
+const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
+
 /** Maps each program to its Debian package. */
 export type Tools = Readonly<Record<string, string>>;
 
@@ -29,7 +31,7 @@ export function runTool(cwd: string, program: string, ...args: string[]): string
     env: { ...process.env, LC_ALL: 'C.UTF-8', LANGUAGE: '', TZ: 'UTC', NODE_ENV: 'production' },
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
-    maxBuffer: 2 ** 28,
+    maxBuffer: OUTPUT_BYTES_MAX,
   });
 }
 

@@ -1,5 +1,5 @@
 /** The staging folder from which a package is built. */
-import { chmodSync, lstatSync, lutimesSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, constants, lstatSync, lutimesSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
 export function writeTreeFile(tree: string, to: string, content: string | Uint8Array, mode = 0o644): void {
@@ -23,7 +23,8 @@ export function listFiles(folder: string): string[] {
  */
 export function normaliseTree(path: string, epochSeconds: number): void {
   const stats = lstatSync(path);
-  if (!stats.isSymbolicLink()) chmodSync(path, stats.isDirectory() || stats.mode & 0o100 ? 0o755 : 0o644);
+  const isExecutable = stats.isDirectory() || (stats.mode & constants.S_IXUSR) !== 0;
+  if (!stats.isSymbolicLink()) chmodSync(path, isExecutable ? 0o755 : 0o644);
   if (stats.isDirectory())
     for (const name of readdirSync(path)) normaliseTree(join(path, name), epochSeconds);
   lutimesSync(path, epochSeconds, epochSeconds);

@@ -15,19 +15,26 @@ const LINE_CHARS_MAX = 200; // Most fields fit on a line with their description,
 /** Generated clients use component names, so a response keeps its published name although its type is now derived. */
 const PUBLISHED_RESPONSES: Readonly<Record<string, string>> = { 'queue.previewSettings': 'PreviewSettings' };
 
-function buildSchemas(): ResponseSchemas {
+/** Compiles the router. `responseType` gives the type of a procedure's response. */
+function loadRouterTypes() {
   const { config } = ts.readConfigFile('tsconfig.json', ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, process.cwd());
   const program = ts.createProgram([ROUTER_FILE], options);
   const checker = program.getTypeChecker();
   const sourceFiles = program.getSourceFiles().filter((file) => !file.isDeclarationFile);
-  const { toSchema, components } = createWireSchemas(checker, sourceFiles);
+  const wireSchemas = createWireSchemas(checker, sourceFiles);
   const exported = checker.getSymbolAtLocation(program.getSourceFile(ROUTER_FILE)!)!;
   const router = checker.getTypeOfSymbol(checker.tryGetMemberInModuleExports('adminRouter', exported)!);
   const responseType = (name: string): ts.Type =>
     `${name}._def.$types.output`
       .split('.')
       .reduce((type, step) => checker.getTypeOfSymbol(type.getProperty(step)!), router);
+  return { wireSchemas, responseType };
+}
+
+function buildSchemas(): ResponseSchemas {
+  const { wireSchemas, responseType } = loadRouterTypes();
+  const { toSchema, components } = wireSchemas;
   const names = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => name);
   const responses = Object.fromEntries(
     names.sort().map((name) => [name, toSchema(responseType(name), name)]),
@@ -44,12 +51,17 @@ function buildSchemas(): ResponseSchemas {
 function formatJson(value: unknown, indent = ''): string {
   const line = JSON.stringify(value);
   if (typeof value !== 'object' || value === null || line.length <= LINE_CHARS_MAX) return line;
-  const isList = Array.isArray(value);
-  const rows = Object.entries(value).map(
-    ([name, inner]) =>
-      `${indent}  ${isList ? '' : `${JSON.stringify(name)}: `}${formatJson(inner, `${indent}  `)}`,
+  const innerIndent = `${indent}  `;
+  const enclose = (open: string, rows: string[], close: string): string =>
+    `${open}\n${rows.map((row) => innerIndent + row).join(',\n')}\n${indent}${close}`;
+  if (Array.isArray(value)) {
+    const items = value.map((item) => formatJson(item, innerIndent));
+    return enclose('[', items, ']');
+  }
+  const fields = Object.entries(value).map(
+    ([name, field]) => `${JSON.stringify(name)}: ${formatJson(field, innerIndent)}`,
   );
-  return `${isList ? '[' : '{'}\n${rows.join(',\n')}\n${indent}${isList ? ']' : '}'}`;
+  return enclose('{', fields, '}');
 }
 
 export function generateResponseSchemas(): string {

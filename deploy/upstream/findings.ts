@@ -1,4 +1,5 @@
 /** The results of `npm run upstream`. */
+
 /** `held`: deliberately pinned below the latest release. */
 export type Status = 'current' | 'held' | 'outdated' | 'passed' | 'failed' | 'not checked';
 
@@ -20,6 +21,10 @@ export async function runCheck(subject: string, check: () => Promise<Result>): P
   }
 }
 
+const STATUS_COLUMN_CHARS = 12;
+/** Further lines of a detail are indented a little more than the subject. */
+const CONTINUATION = `\n${' '.repeat(STATUS_COLUMN_CHARS + 5)}`;
+
 export function formatFinding({ subject, status, detail }: Finding): string {
-  return `  ${status.padEnd(12)} ${subject}: ${detail.replaceAll('\n', `\n${' '.repeat(17)}`)}`;
+  return `  ${status.padEnd(STATUS_COLUMN_CHARS)} ${subject}: ${detail.replaceAll('\n', CONTINUATION)}`;
 }

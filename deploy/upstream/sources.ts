@@ -4,6 +4,9 @@ import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 
+const TIMEOUT_MS = 10 * MINUTE_MS;
+export const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
+
 export interface Sources {
   /** An empty temporary folder. */
   readonly scratch: string;
@@ -16,7 +19,7 @@ async function run(program: string, args: readonly string[]): Promise<string> {
   const PATH = dirname(process.execPath) + delimiter + process.env.PATH;
   const env = { ...process.env, PATH, GIT_TERMINAL_PROMPT: '0' };
   try {
-    const options = { env, timeout: 10 * MINUTE_MS, maxBuffer: 2 ** 26 };
+    const options = { env, timeout: TIMEOUT_MS, maxBuffer: OUTPUT_BYTES_MAX };
     return (await promisify(execFile)(program, args, options)).stdout;
   } catch (error) {
     const { killed, stderr, message } = error as ExecFileException;

@@ -14,14 +14,14 @@ export interface SystemFile {
 
 const readSibling = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 
+const userDescription = (name: string): string => (name === 'start' ? 'Sealgate' : `Sealgate ${name}`);
+
 /**
  * sysusers.d(5). The gateway's users are in the supervisor's group, which may read the settings. The supervisor is in the group
  * of `web`, which may write them.
  */
 const USERS = [
-  ...ALL_PROCESSES.map(
-    (name) => `u ${systemUserName(name)} - "Sealgate${name === 'start' ? '' : ` ${name}`}"\n`,
-  ),
+  ...ALL_PROCESSES.map((name) => `u ${systemUserName(name)} - "${userDescription(name)}"\n`),
   ...ALL_PROCESSES.filter((name) => name !== 'start').map((name) => `m ${systemUserName(name)} sealgate\n`),
   `m sealgate ${systemUserName('web')}\n`,
   `u ${ADDRESS_USER} - "Sealgate address"\n`,

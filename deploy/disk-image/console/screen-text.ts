@@ -4,14 +4,15 @@ import type { AdminUiEndpoint, ConsoleStatus } from './status.ts';
 const ADDRESSES_MAX = 4; // More would push the top off the screen.
 const FINGERPRINT_LINE_CHARS = 48; // 16 of the fingerprint's 32 bytes.
 
+const bracketIpv6 = (host: string): string => (host.includes(':') ? `[${host}]` : host);
+
 function formatAdminUiLines(
   { address, port, fingerprint }: AdminUiEndpoint,
   addresses: readonly string[],
 ): string[] {
   const hosts = ['0.0.0.0', '::'].includes(address) ? addresses.slice(0, ADDRESSES_MAX) : [address];
-  const urls = hosts.map(
-    (host) => `    ${fingerprint ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}/`,
-  );
+  const scheme = fingerprint ? 'https' : 'http';
+  const urls = hosts.map((host) => `    ${scheme}://${bracketIpv6(host)}:${port}/`);
   if (!fingerprint) return ['Admin page:', ...urls];
   return [
     'Admin page:',

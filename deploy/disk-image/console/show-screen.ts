@@ -34,7 +34,8 @@ async function promptWhile<T>(
 const pause = (): Promise<unknown> => withTerminal(({ prompt }) => prompt('Press Enter. '));
 
 async function runNetworkDialog(condition: () => boolean): Promise<void> {
-  if ((await promptWhile(() => condition() && !hasRootPassword(), changeNetwork)) === false) await pause();
+  const succeeded = await promptWhile(() => condition() && !hasRootPassword(), changeNetwork);
+  if (succeeded === false) await pause(); // Leaves time to read the reason.
 }
 
 /** Resolves when the user chooses to log in. */
