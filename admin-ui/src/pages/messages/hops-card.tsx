@@ -16,6 +16,9 @@ export function HopsCard({ message: { hops, session, recipients } }: { message: 
     const name = session?.device?.name ?? session?.cloud;
     return name === undefined ? t('hops.anonymous') : t('hops.authenticated', { name });
   };
+  // A sole recipient is named only if the message went to a different address.
+  const showsRecipients = (hop: Hop): boolean =>
+    hop.direction === 'out' && (recipients.length > 1 || hop.recipients[0] !== recipients[0]);
   const columns: Column<Hop>[] = [
     {
       label: t('hops.hop'),
@@ -23,9 +26,7 @@ export function HopsCard({ message: { hops, session, recipients } }: { message: 
       render: (hop) => (
         <>
           <LongText>{t(`hops.${hop.direction}`, { host: hop.host })}</LongText>
-          {hop.direction === 'out' && (recipients.length > 1 || hop.recipients[0] !== recipients[0]) && (
-            <Caption long>{hop.recipients.join(', ')}</Caption>
-          )}
+          {showsRecipients(hop) && <Caption long>{hop.recipients.join(', ')}</Caption>}
         </>
       ),
     },

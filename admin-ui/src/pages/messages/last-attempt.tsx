@@ -3,7 +3,7 @@ import { useTranslation } from 'react-i18next';
 import type { CopyTrace } from '#ui/api/types.ts';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { Caption, LongText, MonoText } from '#ui/components/text.tsx';
-import { describeManualAction } from './message-row.tsx';
+import { describeManualAction } from './describe-message.ts';
 
 export function LastAttempt({ attempts }: { attempts: CopyTrace['attempts'] }) {
   const { t } = useTranslation();

@@ -12,7 +12,7 @@ import { formatDateTime, formatNumber, formatTime } from '#ui/components/format.
 import type { Column } from '#ui/components/list-view.ts';
 import { StatusBadge } from '#ui/components/text.tsx';
 import { toWallTime } from '#ui/components/time-zone.ts';
-import { describeProtection } from './message-row.tsx';
+import { describeProtection } from './describe-message.ts';
 import { MessageStatusBadge, statusLabel } from './status-badge.tsx';
 import { senderLabel, type TrackedMessage } from './tracked-message.ts';
 import './tracking.css';

@@ -17,13 +17,13 @@ import { Hint, ItemTitle } from '#ui/components/text.tsx';
 import { HopsCard } from './hops-card.tsx';
 import { LastAttempt } from './last-attempt.tsx';
 import { MessageProperties } from './message-properties.tsx';
-import { UnreachableNotice } from './message-row.tsx';
 import { NoticeCard } from './notice-details.tsx';
 import { QuarantineCards } from './quarantine-card.tsx';
 import { RecipientCard } from './recipient-card.tsx';
 import { ReplayCard } from './replay-card.tsx';
 import { MessageStatusBadge } from './status-badge.tsx';
 import { TimelineCard } from './timeline-card.tsx';
+import { UnreachableNotice } from './unreachable-notice.tsx';
 import { VerdictCard } from './verdict-card.tsx';
 import './messages.css';
 

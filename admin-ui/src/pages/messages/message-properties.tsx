@@ -6,7 +6,7 @@ import type { MessageTrace } from '#ui/api/types.ts';
 import { formatBytes } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { DataListEntry } from '#ui/components/text.tsx';
-import { describeGateway } from './message-row.tsx';
+import { describeGateway } from './describe-message.ts';
 import { StageProgress } from './timeline-card.tsx';
 
 export function MessageProperties({ message }: { message: MessageTrace }) {

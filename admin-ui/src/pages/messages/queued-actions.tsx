@@ -11,7 +11,7 @@ interface QueuedActionsProps {
 
 export function QueuedActions({ queueId, lastOutcome }: QueuedActionsProps) {
   const actions = useMessageActions();
-  const isWaiting = ['deferred', 'resumed', 'stopped'].includes(lastOutcome ?? 'resumed');
+  const isWaiting = lastOutcome === undefined || ['deferred', 'resumed', 'stopped'].includes(lastOutcome);
   if (!useCan()('queue.actOnQueued') || !isWaiting) return null;
   const waitingActions = lastOutcome === 'stopped' ? ON_HOLD_ACTIONS : QUEUED_ACTIONS;
   const available = lastOutcome === undefined ? (['hold', 'delete'] as const) : waitingActions;

@@ -9,24 +9,24 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { Table } from '#ui/components/table.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { messageColumns } from './message-columns.tsx';
-import { UnreachableNotice } from './message-row.tsx';
 import { describeRow, toTrackedMessages } from './tracked-message.ts';
+import { UnreachableNotice } from './unreachable-notice.tsx';
 
 const REFRESH_MS = 10_000;
+const ROWS_MAX = 10;
 
 interface RecentMessagesProps {
   /** The exact address or `@domain` of the sender or a recipient. Without it, all accepted messages are listed. */
-  readonly search?: string;
-  readonly rows?: number;
+  readonly address?: string;
 }
 
 /** Place inside a `<Surface flush>`. */
-export function RecentMessages({ search: address, rows: limit = 10 }: RecentMessagesProps) {
+export function RecentMessages({ address }: RecentMessagesProps) {
   const { t } = useTranslation();
   const navigate = useNavigate();
   const query = useQuery(
     trpc.mails.list.queryOptions(
-      { limit, ...(address && { address, rejected: 'include' }) },
+      { limit: ROWS_MAX, ...(address && { address, rejected: 'include' }) },
       { refetchInterval: REFRESH_MS },
     ),
   );

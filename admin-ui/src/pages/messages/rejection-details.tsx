@@ -11,8 +11,8 @@ import { TextLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { DataListEntry } from '#ui/components/text.tsx';
-import { UnreachableNotice } from './message-row.tsx';
 import { senderLabel, toTrackedRejection } from './tracked-message.ts';
+import { UnreachableNotice } from './unreachable-notice.tsx';
 
 export const isRejectionId = (id: string): boolean => /^rejected\.[0-9a-f]{12}\.[0-9a-f]{12}$/.test(id);
 

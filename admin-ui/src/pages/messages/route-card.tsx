@@ -10,6 +10,7 @@ import { ErrorNotice } from '#ui/components/notice.tsx';
 import { Hint, RowTitle } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
+import { describeNextHops, describeRouteMatch } from './route-text.ts';
 
 export function RouteCard() {
   const { t } = useTranslation();
@@ -32,19 +33,15 @@ export function RouteCard() {
 
 function RouteResult({ route }: { route: RouteExplanation }) {
   const { t } = useTranslation();
-  const hops = route.hops.map(({ host, mx, port }) =>
-    mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
-  );
   const match =
-    route.row === null ? t('route.dns') : t('route.row', { row: route.row, pattern: route.pattern });
+    route.cloud === undefined ? describeRouteMatch(route, t) : t('route.cloud', { name: route.cloud });
   return (
     <div role="status">
       <RowTitle long>
-        {route.address} → {hops.join(t(route.takeTurns ? 'route.and' : 'route.else'))}
+        {route.address} → {describeNextHops(route, t)}
       </RowTitle>
       <Hint>
-        {route.cloud === undefined ? match : t('route.cloud', { name: route.cloud })} TLS: {route.tls}.{' '}
-        {route.named && t('route.named', { names: route.named.join(', ') })}{' '}
+        {match} TLS: {route.tls}. {route.named && t('route.named', { names: route.named.join(', ') })}{' '}
         {route.cloudRelays && t('route.cloudRelays', { names: route.cloudRelays.join(', ') })}
       </Hint>
     </div>

@@ -12,10 +12,10 @@ import { applyView, type Column } from '#ui/components/list-view.ts';
 import { CursorTable } from './cursor-table.tsx';
 import { useMessageActions } from './message-actions.tsx';
 import { messageColumns } from './message-columns.tsx';
-import { unreachableTexts } from './message-row.tsx';
 import { MessageFilterBar, RejectionFilterBar, useChoiceFilters } from './search-filters.tsx';
 import { type TrackedMessage, toTrackedMessages } from './tracked-message.ts';
 import { parseTime, useTrackingUrl } from './tracking-url.ts';
+import { unreachableTexts } from './unreachable-notice.tsx';
 import { type Gap, useCursorPages } from './use-cursor-pages.ts';
 import { useSearchActions } from './use-search-actions.tsx';
 

@@ -30,5 +30,6 @@ export const statusLabel = ({ status, missing }: StatusProps, t: TFunction): str
 
 export function MessageStatusBadge(props: StatusProps) {
   const { t } = useTranslation();
-  return <StatusBadge tone={TONES[(props.missing ?? props).status]}>{statusLabel(props, t)}</StatusBadge>;
+  const status = props.missing?.status ?? props.status;
+  return <StatusBadge tone={TONES[status]}>{statusLabel(props, t)}</StatusBadge>;
 }

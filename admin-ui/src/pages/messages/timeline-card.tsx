@@ -5,8 +5,8 @@ import type { MessageTrace } from '#ui/api/types.ts';
 import { formatDateTime, formatDuration, formatDurationMs } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { Caption, LongText, MonoText, RowTitle } from '#ui/components/text.tsx';
+import { describeManualAction } from './describe-message.ts';
 import { failureText } from './failure-text.ts';
-import { describeManualAction } from './message-row.tsx';
 
 type TimelineEntry = MessageTrace['timeline'][number];
 

@@ -2,7 +2,7 @@
 
 import type { TFunction } from 'i18next';
 import type { MessagePage, MessageRow, RejectionRow } from '#ui/api/types.ts';
-import { describeGateway } from './message-row.tsx';
+import { describeGateway } from './describe-message.ts';
 
 /** A row of any view: an accepted message, the part of one that is queued or quarantined, or a rejection. */
 export interface TrackedMessage extends Pick<MessageRow, 'direction' | 'encryption'> {

@@ -42,28 +42,34 @@ export function VerdictCard({ verdict }: { verdict: Verdict }) {
           })}
         </LongText>
       )}
-      {verdict.timeStamp && (
-        <LongText>
-          {t(`verdict.timeStamp.${verdict.timeStamp.outcome}`, {
-            authority: verdict.timeStamp.outcome === 'wrong' ? '' : verdict.timeStamp.authority,
-            at: verdict.timeStamp.outcome === 'valid' ? formatDateTime(verdict.timeStamp.atMs) : '',
-          })}
-        </LongText>
-      )}
+      {verdict.timeStamp && <TimeStampResult timeStamp={verdict.timeStamp} />}
       <List size="sm" spacing={4}>
         {verdict.layers.map((layer, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: layers are identified only by depth and never change.
-          <List.Item key={index}>
-            {t(`verdict.layer.${layer.kind}`, {
-              technology: t(`technology.${layer.technology}`),
-              algorithms: layer.kind === 'compressed' ? '' : layer.algorithms.join(', '),
-            })}
-            {layer.kind !== 'compressed' && layer.weak.length > 0 && (
-              <> — {t('verdict.weak', { algorithms: layer.weak.join(', ') })}</>
-            )}
-          </List.Item>
+          <LayerItem key={index} layer={layer} />
         ))}
       </List>
     </Card>
+  );
+}
+
+function TimeStampResult({ timeStamp }: { timeStamp: NonNullable<Verdict['timeStamp']> }) {
+  const { t } = useTranslation();
+  const authority = timeStamp.outcome === 'wrong' ? '' : timeStamp.authority;
+  const at = timeStamp.outcome === 'valid' ? formatDateTime(timeStamp.atMs) : '';
+  return <LongText>{t(`verdict.timeStamp.${timeStamp.outcome}`, { authority, at })}</LongText>;
+}
+
+function LayerItem({ layer }: { layer: Verdict['layers'][number] }) {
+  const { t } = useTranslation();
+  const { algorithms, weak } = layer.kind === 'compressed' ? { algorithms: [], weak: [] } : layer;
+  return (
+    <List.Item>
+      {t(`verdict.layer.${layer.kind}`, {
+        technology: t(`technology.${layer.technology}`),
+        algorithms: algorithms.join(', '),
+      })}
+      {weak.length > 0 && <> — {t('verdict.weak', { algorithms: weak.join(', ') })}</>}
+    </List.Item>
   );
 }

@@ -15,6 +15,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { DataListEntry, Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { CheckResult } from '#ui/pages/mail-flow/tls/check-card.tsx';
+import { describeNextHops, describeRouteMatch } from '#ui/pages/messages/route-text.ts';
 
 export function DomainDelivery({ domain, isInternal }: { domain: string; isInternal: boolean }) {
   const { t } = useTranslation();
@@ -24,6 +25,7 @@ export function DomainDelivery({ domain, isInternal }: { domain: string; isInter
   const server = cloud.data?.find(({ settings }) =>
     isInternal ? settings.domains.includes(domain) : settings.wayOut === 'tenant',
   );
+  const isCloudHosted = isInternal && server !== undefined;
   const check = useAction(() => api.tlsOut.check.query({ domain }));
   const routesLink = can('settings.state') && (
     <TextLink size="sm" to="/mail-flow/routes">
@@ -40,7 +42,7 @@ export function DomainDelivery({ domain, isInternal }: { domain: string; isInter
           </TextLink>
         </Notice>
       )}
-      {!(server && isInternal) && (
+      {!isCloudHosted && (
         <>
           <QueryResult query={route}>{(explanation) => <Route route={explanation} />}</QueryResult>
           {can('tlsOut.check') && <ActionButton action={check}>{t('domains.checkTls')}</ActionButton>}
@@ -51,18 +53,15 @@ export function DomainDelivery({ domain, isInternal }: { domain: string; isInter
   );
 }
 
-function Route({ route: { hops, takeTurns: isRoundRobin, row, pattern, tls } }: { route: RouteExplanation }) {
+function Route({ route }: { route: RouteExplanation }) {
   const { t } = useTranslation();
-  const servers = hops.map(({ host, mx, port }) =>
-    mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
-  );
   return (
     <DataList labelWidth={200}>
       <DataListEntry label={t('domains.route')}>
-        {servers.join(t(isRoundRobin ? 'route.and' : 'route.else'))}
-        <Hint>{row === null ? t('route.dns') : t('route.row', { row, pattern })}</Hint>
+        {describeNextHops(route, t)}
+        <Hint>{describeRouteMatch(route, t)}</Hint>
       </DataListEntry>
-      <DataListEntry label={t('domains.tlsPolicy')}>{t(`domains.tls.${tls}`, tls)}</DataListEntry>
+      <DataListEntry label={t('domains.tlsPolicy')}>{t(`domains.tls.${route.tls}`, route.tls)}</DataListEntry>
     </DataList>
   );
 }

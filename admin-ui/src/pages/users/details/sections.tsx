@@ -98,7 +98,7 @@ export function ActivitySections({ kind, id }: { kind: 'person' | 'domain'; id: 
     <>
       {can('mails.list') && (
         <Surface title={t('person.messages')} flush>
-          <RecentMessages search={kind === 'domain' ? `@${id}` : id} />
+          <RecentMessages address={kind === 'domain' ? `@${id}` : id} />
         </Surface>
       )}
       {can('audit.history') && <HistoryTable subject={{ of: kind, id }} title={t('person.history')} />}

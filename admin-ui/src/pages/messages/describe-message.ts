@@ -1,8 +1,6 @@
-/** Descriptions and notices that the message tables and the trace share. */
+/** Descriptions that the message tables and the trace share. */
 import type { TFunction } from 'i18next';
-import { useTranslation } from 'react-i18next';
-import type { MessagePage, MessageRow } from '#ui/api/types.ts';
-import { Notice } from '#ui/components/notice.tsx';
+import type { MessageRow } from '#ui/api/types.ts';
 import { signatureState } from './signature-badge.tsx';
 
 /** The gateways that handled the message. Empty for a standalone gateway. */
@@ -31,29 +29,4 @@ export function describeManualAction(
 ): string {
   const name = by === 'cli' ? t('mailAct.cli') : by.replace(/^operator\//, '');
   return t(reason === '' ? 'mailAct.by' : 'mailAct.byWhy', { act: actionLabel, name, reason });
-}
-
-interface UnreachableNoticeProps {
-  /** If a gateway is listed twice, the last entry wins. */
-  readonly unreachable: MessagePage['silent'];
-}
-
-/** Lists the gateways that did not respond, and says whether their messages are shown from a copy. */
-export function UnreachableNotice({ unreachable }: UnreachableNoticeProps) {
-  const { t } = useTranslation();
-  return [...new Map(unreachable.map((gateway) => [gateway.name, unreachableTexts(gateway, t)]))].map(
-    ([name, { title, text }]) => (
-      <Notice key={name} tone="warn" title={title}>
-        {text}
-      </Notice>
-    ),
-  );
-}
-
-export function unreachableTexts({ name, hasCopy, isOutdated }: MessagePage['silent'][number], t: TFunction) {
-  const missing = t(isOutdated ? 'mails.silent.untilUpgrade' : 'mails.silent.missing');
-  return {
-    title: t(isOutdated ? 'mails.silent.outdated' : 'mails.silent.title', { name }),
-    text: hasCopy ? t('mails.silent.copy') : missing,
-  };
 }
