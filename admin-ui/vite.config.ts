@@ -11,9 +11,9 @@ import { manual } from './plugins/manual.ts';
 import { textsOnDemand } from './plugins/texts.ts';
 
 const COMPRESSIBLE = /\.(js|css|svg|json)$/;
-const COMPRESS_BYTES_MIN = 1024; // Below that a copy saves no packet.
+const COMPRESS_BYTES_MIN = 1024; // Compressing a smaller file saves no packet.
 
-/** The server sends the copy that the browser can read, so that no request costs a compression. */
+/** Compresses at build time, so that the server need not do it for each request. */
 function compressedCopies(): Plugin {
   let folder = 'dist';
   return {
@@ -40,7 +40,7 @@ function compressedCopies(): Plugin {
  * The sign-in page, the frame and the overview come in one file. Library code that several other pages use comes in a
  * second one, because many small files compress badly. Each page then adds only its own code.
  */
-const GROUPS = [
+const CHUNK_GROUPS = [
   { name: 'frame', tags: ['$initial' as const] },
   { name: 'shared', test: /node_modules|\/src\/components\//, minShareCount: 2 },
 ];
@@ -58,8 +58,8 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
     sourcemap: false,
-    chunkSizeWarningLimit: 1_000, // kB before packing; test/system/e2e/page-size.test.ts has the limits that count.
-    rolldownOptions: { output: { codeSplitting: { groups: GROUPS } } },
-    license: { fileName: 'licenses.md' }, // Of all that is inside: their texts must go along.
+    chunkSizeWarningLimit: 1_000, // In kB, uncompressed. test/system/e2e/page-size.test.ts enforces the real limits.
+    rolldownOptions: { output: { codeSplitting: { groups: CHUNK_GROUPS } } },
+    license: { fileName: 'licenses.md' }, // The bundled packages' licences must be shipped with them.
   },
 });

@@ -19,8 +19,8 @@ export function AccountPage() {
   const { t } = useTranslation();
   const { method, needsLocalFactor } = useSession();
   const sessions = useQuery(trpc.session.list.queryOptions());
-  const onSaved = (text: string): void => {
-    toast(t(text));
+  const onPasswordChanged = (): void => {
+    toast(t('password.done'));
     void invalidate(...ACCOUNT_QUERIES);
   };
   const signOutSessions = useAction(
@@ -47,7 +47,7 @@ export function AccountPage() {
         <Stack maw={420} gap="xs">
           <Title order={2}>{t('password.title')}</Title>
           <Text c="dimmed">{t('password.lead')}</Text>
-          <PasswordForm onChanged={() => onSaved('password.done')} />
+          <PasswordForm onChanged={onPasswordChanged} />
         </Stack>
       )}
     </>

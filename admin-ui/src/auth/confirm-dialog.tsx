@@ -62,7 +62,7 @@ function SsoReauthentication({
   const [isRedirected, setRedirected] = useState(false);
   const redirect = useQuery({
     queryKey: trpc.session.beginAtProvider.mutationKey(),
-    queryFn: () => beginProviderRedirect(true),
+    queryFn: () => beginProviderRedirect({ isReauthentication: true }),
     staleTime: 'static',
     gcTime: 0,
   });

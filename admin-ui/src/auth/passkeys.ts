@@ -9,6 +9,7 @@ import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
 
 const ALGORITHMS = [-7, -8, -257]; // ES256, EdDSA, RS256 (COSE)
+const USER_ID_BYTES = 16;
 
 /** Browsers require TLS or localhost, and a host name instead of an IP address. */
 export const supportsPasskeys = (): boolean =>
@@ -22,7 +23,7 @@ function throwNoPasskey(): never {
 
 export async function createPasskey(operator: string, credentialIds: readonly string[]) {
   const challenge = await api.session.challenge.mutate();
-  const userId = bufferToBase64URLString(crypto.getRandomValues(new Uint8Array(16)).buffer);
+  const userId = bufferToBase64URLString(crypto.getRandomValues(new Uint8Array(USER_ID_BYTES)).buffer);
   const { id, response } = await startRegistration({
     optionsJSON: {
       challenge,
@@ -35,7 +36,7 @@ export async function createPasskey(operator: string, credentialIds: readonly st
   }).catch(throwNoPasskey);
   const { clientDataJSON: client, publicKey = '', authenticatorData: data = '' } = response;
   // `told` is the API's field for the authenticator's response (legacy name).
-  return { challenge, told: JSON.stringify({ id, client, publicKey, data }) }; // legacy name
+  return { challenge, told: JSON.stringify({ id, client, publicKey, data }) };
 }
 
 /** Without `credentialIds`, the passkey replaces the password, so it must verify the user by PIN or biometrics. */

@@ -11,7 +11,7 @@ const STORAGE_KEY = 'sealgate-provider';
 export const CALLBACK_QUERY: string | null = location.pathname === '/sign-in/return' ? location.search : null;
 
 /** Returns the URL to send the browser to. */
-export async function beginProviderRedirect(isReauthentication: boolean): Promise<string> {
+export async function beginProviderRedirect({ isReauthentication = false } = {}): Promise<string> {
   const response = await api.session.beginAtProvider.mutate({
     page: location.origin,
     confirms: isReauthentication,

@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
+import { SECOND_MS } from '#ui/components/time-units.ts';
 import { finishProviderRedirect } from './provider-redirect.ts';
 
 export default function ProviderReturnPage({ query }: { query: string }) {
@@ -27,7 +28,7 @@ export default function ProviderReturnPage({ query }: { query: string }) {
         {result && !isRedirecting && (
           <Notice tone={result.kind === 'confirmed' ? 'good' : 'bad'}>
             {result.kind === 'wait'
-              ? t('signIn.wait', { count: Math.ceil(result.waitMs / 1000) })
+              ? t('signIn.wait', { count: Math.ceil(result.waitMs / SECOND_MS) })
               : t(`provider.${result.kind}`)}
           </Notice>
         )}

@@ -16,7 +16,7 @@ import { beginProviderRedirect } from './provider-redirect.ts';
 export function SignInPage() {
   const { t } = useTranslation();
   const methods = useQuery(trpc.session.ways.queryOptions(undefined, { staleTime: 0 })).data;
-  const redirect = useAction(async () => location.assign(await beginProviderRedirect(false)));
+  const redirect = useAction(async () => location.assign(await beginProviderRedirect()));
   useEffect(() => {
     document.title = `${t('signIn.action')} · Sealgate`;
   }, [t]);

@@ -7,7 +7,13 @@ import { toast } from './toast.tsx';
 
 const FAILURES_SHOWN = 3;
 
-/** A failure does not stop the other rows. If all of them fail, the first error is thrown. Resolves to the results of the others. */
+/** Whether the operator has declined a confirmation, and would be asked again for every row. */
+function isDeclined(error: unknown): boolean {
+  const refusal = isApiError(error) ? error.data?.refusal : null;
+  return refusal === 'needs-confirmation' || refusal === 'ends-downgrade';
+}
+
+/** A failure does not stop the other rows. If all of them fail, the first error is thrown. Resolves to the successful results. */
 export async function runForEach<Row, Result>(
   rows: readonly Row[],
   getName: (row: Row) => string,
@@ -20,11 +26,8 @@ export async function runForEach<Row, Result>(
     try {
       results.push(await run(row));
     } catch (error) {
-      // The operator has declined to re-authenticate, and would be asked again for every row.
-      const refusal = isApiError(error) ? error.data?.refusal : null;
-      const isDeclined = refusal === 'needs-confirmation' || refusal === 'ends-downgrade';
       failures.push({ name: getName(row), error });
-      if (isDeclined) break;
+      if (isDeclined(error)) break;
     }
   }
   if (failures[0] && results.length === 0) throw failures[0].error;

@@ -34,7 +34,10 @@ export function Time({ atMs, dateOnly = false }: { atMs: number; dateOnly?: bool
 
 export function formatBytes(bytes: number): string {
   const units = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
-  const exponent = Math.min(units.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes)) / 10)));
+  const exponent = Math.max(
+    0,
+    units.findLastIndex((_, power) => bytes >= 1024 ** power),
+  );
   return new Intl.NumberFormat(locale(), {
     style: 'unit',
     unit: units[exponent],
@@ -43,17 +46,17 @@ export function formatBytes(bytes: number): string {
   }).format(bytes / 1024 ** exponent);
 }
 
-const MICROSECONDS_PER_UNIT: readonly [string, number][] = [
+const SMALLEST_UNIT = ['millisecond', 1_000] as const;
+const MICROSECONDS_PER_UNIT: readonly (readonly [string, number])[] = [
   ['day', 86_400_000_000],
   ['hour', 3_600_000_000],
   ['minute', 60_000_000],
   ['second', 1_000_000],
-  ['millisecond', 1_000],
+  SMALLEST_UNIT,
 ];
 
 export function formatDuration(microseconds: number): string {
-  const [unit, size] =
-    MICROSECONDS_PER_UNIT.find(([, unitUs]) => microseconds >= unitUs) ?? (['millisecond', 1_000] as const);
+  const [unit, size] = MICROSECONDS_PER_UNIT.find(([, unitUs]) => microseconds >= unitUs) ?? SMALLEST_UNIT;
   const value = microseconds / size;
   return new Intl.NumberFormat(locale(), {
     style: 'unit',

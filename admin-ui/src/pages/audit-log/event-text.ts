@@ -6,6 +6,8 @@ const LONG_ID = /\b([0-9a-f]{8})(?:[0-9a-f]{24,}|(?:-[0-9a-f]{4}){3}-[0-9a-f]{12
 /** Streams that exist once, or whose ID means nothing to a reader. */
 const UNNAMED_STREAM =
   /^(?:[^/]*$|policy\/[^/]*$|[^/]*\/policy$|(?:operator-session|api-request|pdf-address)\/)/;
+/** What precedes the item's ID in a stream's name. */
+const STREAM_PREFIX = /^(?:policy\/rule-book\/|mail\/to-|[^/]*\/)/;
 
 /** Cuts fingerprints and random IDs to their first eight digits. */
 export const shortenIds = (text: string): string => text.replace(LONG_ID, '$1…');
@@ -27,5 +29,5 @@ export function eventTitle(t: TFunction, { kind, payload }: AuditRow): string {
 /** The item that the event concerns, or an empty string if the event's title says it all. */
 export function eventSubject({ name, stream }: AuditRow): string {
   if (name !== '' || UNNAMED_STREAM.test(stream)) return shortenIds(name);
-  return shortenIds(stream.replace(/^(?:policy\/rule-book\/|mail\/to-|[^/]*\/)/, ''));
+  return shortenIds(stream.replace(STREAM_PREFIX, ''));
 }

@@ -3,19 +3,16 @@ import type { TFunction } from 'i18next';
 import { type ReasonValue, reasonText } from '#ui/api/reasons.ts';
 import english from '../../../../locales/en/admin/key-notes.json' with { type: 'json' };
 
-/** A regular expression for each English note, in which every `{{placeholder}}` is a named group. */
+/** Every `{{placeholder}}` becomes a named group. One at the very end takes the rest of the line. */
+function toPattern(template: string): RegExp {
+  const escaped = template.replace(/[\\^$.*+?()[\]|]/g, '\\$&');
+  const source = escaped.replace(/\{\{(\w+)\}\}$/, '(?<$1>.+)').replace(/\{\{(\w+)\}\}/g, '(?<$1>.+?)');
+  return new RegExp(source, 'g');
+}
+
 const NOTE_PATTERNS = Object.entries(english.keyNote)
   .toSorted(([, a], [, b]) => b.length - a.length) // A short text may be part of a longer one.
-  .map(([name, text]) => {
-    const literal = text.replace(/[\\^$.*+?()[\]|]/g, '\\$&');
-    return {
-      name,
-      pattern: new RegExp(
-        literal.replace(/\{\{(\w+)\}\}$/, '(?<$1>.+)').replace(/\{\{(\w+)\}\}/g, '(?<$1>.+?)'),
-        'g',
-      ),
-    };
-  });
+  .map(([name, template]) => ({ name, pattern: toPattern(template) }));
 
 export const noteText = (
   entry: { note: string; noteCode?: ReasonValue | undefined },

@@ -51,6 +51,11 @@ export function HistoryCard() {
   );
 }
 
+function isStoredOnlyOn({ node, name }: ClusterMember, row: HistoryCopiesRow): boolean {
+  const isStoredThere = row.node === node || row.holders.includes(name);
+  return isStoredThere && row.holders.every((holder) => holder === name);
+}
+
 /** Warns of history that is stored only on this gateway and would be lost with it. Draining copies it to the others first. */
 export function HistoryLossNotice({ member, isDrained }: { member: ClusterMember; isDrained: boolean }) {
   const { t } = useTranslation();
@@ -62,10 +67,7 @@ export function HistoryLossNotice({ member, isDrained }: { member: ClusterMember
   const others = data.rows.filter((row) => row.node !== node && row.state !== 'former');
   if (others.length > 0 && others.every(({ state }) => state === 'outdated'))
     return <Notice tone="warn">{t('cluster.history.upgradeOthers', { name })}</Notice>;
-  const lost = data.rows.filter(
-    (row) =>
-      (row.node === node || row.holders.includes(name)) && row.holders.every((holder) => holder === name),
-  );
+  const lost = data.rows.filter((row) => isStoredOnlyOn(member, row));
   if (isDrained || lost.length === 0) return null;
   const names = lost.map((row) => describeOwner(row, t)).join(', ');
   return <Notice tone="warn">{t('cluster.history.lost', { name, names })}</Notice>;

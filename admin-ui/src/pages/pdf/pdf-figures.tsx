@@ -29,6 +29,9 @@ export function PdfFigures() {
 
 const BAR_HEIGHT = 36;
 const BAR_SPACING = 6;
+const BAR_WIDTH = 4;
+const BAR_HEIGHT_MIN = 3; // Distinguishes a quiet day from an empty one.
+const EMPTY_BAR_HEIGHT = 1;
 
 function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
   const { t } = useTranslation();
@@ -45,16 +48,18 @@ function PasswordsPerDay({ days }: { days: PdfStatistics['perDay'] }) {
         aria-label={name}
       >
         {days.map((day, index) => {
-          const height = day.passwords === 0 ? 1 : Math.max(3, (day.passwords / maxPerDay) * BAR_HEIGHT);
+          const isEmpty = day.passwords === 0;
+          const scaledHeight = (day.passwords / maxPerDay) * BAR_HEIGHT;
+          const height = isEmpty ? EMPTY_BAR_HEIGHT : Math.max(BAR_HEIGHT_MIN, scaledHeight);
           return (
             <rect
               key={day.dayMs}
               x={index * BAR_SPACING}
               y={BAR_HEIGHT - height}
-              width={BAR_SPACING - 2}
+              width={BAR_WIDTH}
               height={height}
               fill="currentColor"
-              opacity={day.passwords === 0 ? 0.25 : 0.8}
+              opacity={isEmpty ? 0.25 : 0.8}
             >
               <title>{`${formatDate(day.dayMs)}: ${day.passwords}`}</title>
             </rect>

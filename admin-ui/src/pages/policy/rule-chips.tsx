@@ -7,6 +7,9 @@ import { type Chip, conditionChips, passChips } from './editor/describe-rule.ts'
 
 const VALUE_CHARS_MAX = 160; // A rule may list hundreds of addresses.
 
+const truncate = (value: string): string =>
+  value.length > VALUE_CHARS_MAX ? `${value.slice(0, VALUE_CHARS_MAX)}…` : value;
+
 interface ChipsProps {
   readonly rule: Rule;
   /** Shortens long values. */
@@ -24,8 +27,7 @@ function Chips({ chips, lead, rule, brief }: ChipsProps & { chips: readonly Chip
             <b>{label}</b>
           ) : (
             <>
-              {label}:{' '}
-              <b>{brief && value.length > VALUE_CHARS_MAX ? `${value.slice(0, VALUE_CHARS_MAX)}…` : value}</b>
+              {label}: <b>{brief ? truncate(value) : value}</b>
             </>
           )}
         </span>

@@ -34,8 +34,14 @@ export function ConfigurationFindings({ check }: { check: ReturnType<typeof useC
   );
 }
 
+/** The name of the rule at a path such as `rules.3.when`. */
+function findRuleName({ rules }: AnalysedRuleSet['book'], path: string): string | undefined {
+  const [, index] = path.split('.');
+  return rules[Number(index)]?.name;
+}
+
 /** Warns of likely mistakes in a rule set: rules that can never match, and mail that no rule covers. */
-export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: AnalysedRuleSet }) {
+export function RuleSetNotes({ ruleSet: { book: ruleSet, problems, gaps } }: { ruleSet: AnalysedRuleSet }) {
   const { t } = useTranslation();
   return (
     <>
@@ -44,8 +50,8 @@ export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: A
           <List size="sm">
             {problems.map((problem) => (
               <List.Item key={`${problem.path} ${problem.message}`}>
-                <strong>{book.rules[Number(problem.path.split('.')[1])]?.name ?? t('rules.settings')}</strong>
-                : {problemText(problem, t)}
+                <strong>{findRuleName(ruleSet, problem.path) ?? t('rules.settings')}</strong>:{' '}
+                {problemText(problem, t)}
               </List.Item>
             ))}
           </List>

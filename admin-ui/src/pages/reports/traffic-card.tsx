@@ -10,6 +10,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { type Period, PeriodSelect } from '#ui/components/period-select.tsx';
 import { Plot, type Series } from '#ui/components/plot.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { MINUTE_MS } from '#ui/components/time-units.ts';
 import { toWallTime } from '#ui/components/time-zone.ts';
 
 type Flow = Awaited<ReturnType<typeof api.mails.flow.query>>;
@@ -18,7 +19,7 @@ type Row = Flow['rows'][number];
 const REFRESH_MS = 30_000;
 
 const utcOffsetMinutes = (nowMs = Date.now()): number =>
-  Math.round((Date.parse(`${toWallTime(nowMs)}Z`) - nowMs) / 60_000);
+  Math.round((Date.parse(`${toWallTime(nowMs)}Z`) - nowMs) / MINUTE_MS);
 
 export function TrafficCard() {
   const { t } = useTranslation();
@@ -48,7 +49,7 @@ function Plots({ flow: { rows, stepMs, silent: unreachable } }: { flow: Flow }) 
       toSeries(name, colour, (row) => Number(row[name as keyof Row])),
     );
   const queueAgeMinutes = ({ queueAgeMs }: Row): number | null =>
-    queueAgeMs === null ? null : Math.ceil(queueAgeMs / 60_000);
+    queueAgeMs === null ? null : Math.ceil(queueAgeMs / MINUTE_MS);
   const plots = {
     accepted: countSeries({ fromInside: 'calm', fromOutside: 'grey' }),
     sent: countSeries({ delivered: 'good', deferred: 'amber', bounced: 'bad' }),

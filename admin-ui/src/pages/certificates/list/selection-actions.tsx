@@ -37,6 +37,11 @@ async function exportRows(rows: readonly CertificateRow[]): Promise<void> {
     if (parts.length > 0) saveBlob(fileName, new Blob(parts.map(({ base64 }) => atob(base64))));
 }
 
+function canChangeTrustTo(trust: CertificateRow['trust'], row: CertificateRow): boolean {
+  if (row.revoked || row.trust === trust) return false;
+  return trust !== 'distrusted' || row.kind !== 'own';
+}
+
 export function SelectionActions({ rows, getName, onDone }: SelectionProps) {
   const { t } = useTranslation();
   const can = useCan();
@@ -45,7 +50,7 @@ export function SelectionActions({ rows, getName, onDone }: SelectionProps) {
   const changeableItems = (trust: CertificateRow['trust']) =>
     rows
       .filter((row) => mayChange(row.kind))
-      .filter((row) => !row.revoked && row.trust !== trust && !(trust === 'distrusted' && row.kind === 'own'))
+      .filter((row) => canChangeTrustTo(trust, row))
       .map((row) => ({ id: row.id, name: getName(row) }));
   return (
     <>

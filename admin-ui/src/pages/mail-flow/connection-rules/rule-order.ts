@@ -6,19 +6,28 @@ type Conditions = {
   readonly [Key in (typeof CONDITIONS)[number]]?: readonly (string | number)[] | undefined;
 };
 
+const IPV6_GROUPS = 8;
+
+const toBits = (number: number, width: number): string => number.toString(2).padStart(width, '0');
+
+/** Expands `::`. Returns null if the text is not an IPv6 address. */
+function parseIpv6Groups(address: string): number[] | null {
+  const url = `http://[${address}]/`;
+  if (!URL.canParse(url)) return null;
+  const halves = new URL(url).hostname.slice(1, -1).split('::');
+  const [head = [], tail = []] = halves.map((half) => half.split(':').filter(Boolean));
+  const zeros = Array<string>(IPV6_GROUPS - head.length - tail.length).fill('0');
+  return [...head, ...zeros, ...tail].map((group) => Number.parseInt(group, 16));
+}
+
 /** The address family and the prefix's bits, such as `4:00001010` for 10.0.0.0/8. Null if the text is not an address or a range. */
 function toPrefixBits(range: string): string | null {
-  const [address = '', length] = range.split('/');
-  const toBits = (parts: readonly string[], radix: number, width: number): string =>
-    parts
-      .map((part) => Number.parseInt(part, radix).toString(2).padStart(width, '0'))
-      .join('')
-      .slice(0, Number(length ?? 128));
-  if (/^\d+(?:\.\d+){3}$/.test(address)) return `4:${toBits(address.split('.'), 10, 8)}`;
-  if (!URL.canParse(`http://[${address}]/`)) return null;
-  const halves = new URL(`http://[${address}]/`).hostname.slice(1, -1).split('::');
-  const [head = [], tail = []] = halves.map((half) => half.split(':').filter(Boolean));
-  return `6:${toBits([...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail], 16, 16)}`;
+  const [address = '', prefixLength = '128'] = range.split('/');
+  const prefixOf = (parts: readonly string[]): string => parts.join('').slice(0, Number(prefixLength));
+  if (/^\d+(?:\.\d+){3}$/.test(address))
+    return `4:${prefixOf(address.split('.').map((byte) => toBits(Number(byte), 8)))}`;
+  const groups = parseIpv6Groups(address);
+  return groups && `6:${prefixOf(groups.map((group) => toBits(group, 16)))}`;
 }
 
 function contains(wider: string | number, item: string | number): boolean {

@@ -22,6 +22,9 @@ export function MailChecksCard({ state }: { state: DkimState }) {
   const selectListeners = (names: string[]): void =>
     form.setValues({ listeners: state.listeners.every((name) => names.includes(name)) ? 'all' : names });
   const signingDomains = state.domains.filter(({ keys }) => keys.some(({ status }) => status === 'signing'));
+  const sealerChoices = new Set(signingDomains.map(({ domain }) => domain));
+  if (sealer !== null) sealerChoices.add(sealer);
+  const isDirty = JSON.stringify(draft) !== JSON.stringify(state.checks);
   return (
     <Card title={t('dkim.checks.title')} gap="md">
       <BodyText>{t('dkim.checks.text', { name: state.resultsName })}</BodyText>
@@ -43,21 +46,14 @@ export function MailChecksCard({ state }: { state: DkimState }) {
           label={t('dkim.checks.sealer')}
           {...form.parsed('sealer', (domain) => domain || null)}
           disabled={!canEdit}
-          data={[
-            { value: '', label: t('dkim.checks.recipient') },
-            ...new Set([...signingDomains.map(({ domain }) => domain), ...(sealer === null ? [] : [sealer])]),
-          ]}
+          data={[{ value: '', label: t('dkim.checks.recipient') }, ...sealerChoices]}
         />
       )}
       {canEdit && (
         <Group>
           <ReasonButton
             needsReason={false}
-            button={
-              <Button disabled={JSON.stringify(draft) === JSON.stringify(state.checks)}>
-                {t('dkim.checks.save')}
-              </Button>
-            }
+            button={<Button disabled={!isDirty}>{t('dkim.checks.save')}</Button>}
             title={t('dkim.checks.title')}
             explanation={t('dkim.checks.why')}
             action={t('dkim.checks.save')}

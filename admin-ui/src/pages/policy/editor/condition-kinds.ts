@@ -24,7 +24,13 @@ export const conditionKindsQuery = queryOptions({
     const kinds = await api.policy.conditions.query();
     for (const [kind, { texts }] of Object.entries(kinds)) {
       for (const [language, bundle] of Object.entries(texts))
-        i18next.addResourceBundle(language, NAMESPACE, { [kind]: bundle }, true, true);
+        i18next.addResourceBundle(
+          language,
+          NAMESPACE,
+          { [kind]: bundle },
+          /* deep */ true,
+          /* overwrite */ true,
+        );
     }
     return kinds;
   },

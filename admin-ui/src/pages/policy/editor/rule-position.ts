@@ -43,12 +43,11 @@ const isCatchAll = (condition: Condition): boolean =>
 export function findRulePosition(rules: readonly Rule[], rule: Rule): number {
   if (blocksDelivery(rule)) return 0;
   const direction = requiredDirection(rule.when);
-  const competing = rules.filter(
-    ({ when }) => !direction || (requiredDirection(when) ?? direction) === direction,
-  );
+  const appliesInDirection = (when: Condition): boolean =>
+    (requiredDirection(when) ?? direction) === direction;
+  const competing = rules.filter(({ when }) => !direction || appliesInDirection(when));
   const catchAllIndex = competing.findIndex(
-    ({ when, disabled, monitor }) =>
-      !disabled && !monitor && isCatchAll(when) && (requiredDirection(when) ?? direction) === direction,
+    ({ when, disabled, monitor }) => !disabled && !monitor && isCatchAll(when) && appliesInDirection(when),
   );
   const reachable = catchAllIndex === -1 ? competing : competing.slice(0, catchAllIndex + 1);
   // A disabled rule counts, because it may be enabled again.

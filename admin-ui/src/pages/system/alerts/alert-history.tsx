@@ -1,6 +1,7 @@
 /** This gateway's past alerts and the cluster's incidents, newest first. */
 
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '#ui/api/client.ts';
@@ -17,16 +18,23 @@ const REFRESH_MS = 15_000;
 
 type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 
+const alertKey = ({ sinceMs, code, sentence }: PastAlert): string => `${sinceMs} ${code} ${sentence}`;
+
+const isResolved = ({ endedAtMs, isIncident }: PastAlert): boolean => endedAtMs !== null && !isIncident;
+
+function stateLabel(alert: PastAlert, t: TFunction): string {
+  if (alert.isIncident) return t('alarms.state.incident');
+  return t(`alarms.state.${isResolved(alert) ? 'ended' : alert.severity}`);
+}
+
+function stateTone(alert: PastAlert): Tone {
+  if (isResolved(alert)) return 'none';
+  return alert.severity === 'red' ? 'bad' : 'warn';
+}
+
 export function AlertHistory() {
   const { t } = useTranslation();
   const query = useQuery(trpc.alarms.history.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
-  const stateLabel = ({ endedAtMs, severity, isIncident }: PastAlert): string =>
-    isIncident ? t('alarms.state.incident') : t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
-  const stateTone = ({ endedAtMs, severity, isIncident }: PastAlert): Tone => {
-    if (endedAtMs !== null && !isIncident) return 'none';
-    return severity === 'red' ? 'bad' : 'warn';
-  };
-  const alertKey = (row: PastAlert): string => `${row.sinceMs} ${row.code} ${row.sentence}`;
   const [openKey, setOpenKey] = useState<string>();
   const openRow = query.data?.find((row) => alertKey(row) === openKey);
   return (
@@ -44,7 +52,7 @@ export function AlertHistory() {
                 fit: 'truncate',
                 width: '45%',
               },
-              badgeColumn(t('alarms.column.state'), stateLabel, stateTone),
+              badgeColumn(t('alarms.column.state'), (row) => stateLabel(row, t), stateTone),
               { label: t('alarms.column.since'), value: (row) => row.sinceMs, isTime: true },
               { label: t('alarms.column.until'), value: (row) => row.endedAtMs, isTime: true },
               { label: t('alarms.column.code'), value: (row) => row.code, filter: true, fit: 'nowrap' },
@@ -56,17 +64,23 @@ export function AlertHistory() {
           />
         )}
       </QueryResult>
-      {openRow && (
-        <SidePanel title={openRow.code} onClose={() => setOpenKey(undefined)}>
-          <StatusBadge tone={stateTone(openRow)}>{stateLabel(openRow)}</StatusBadge>
-          <RowTitle long>{alertText(openRow, t).summary}</RowTitle>
-          {(openRow.endedAtMs === null || openRow.isIncident) && (
-            <LongText>
-              {alertText(openRow, t).advice} <AlertLink page={openRow.page} />
-            </LongText>
-          )}
-        </SidePanel>
-      )}
+      {openRow && <AlertPanel alert={openRow} onClose={() => setOpenKey(undefined)} />}
     </Surface>
+  );
+}
+
+function AlertPanel({ alert, onClose }: { alert: PastAlert; onClose(): void }) {
+  const { t } = useTranslation();
+  const { summary, advice } = alertText(alert, t);
+  return (
+    <SidePanel title={alert.code} onClose={onClose}>
+      <StatusBadge tone={stateTone(alert)}>{stateLabel(alert, t)}</StatusBadge>
+      <RowTitle long>{summary}</RowTitle>
+      {!isResolved(alert) && (
+        <LongText>
+          {advice} <AlertLink page={alert.page} />
+        </LongText>
+      )}
+    </SidePanel>
   );
 }

@@ -2,7 +2,7 @@
 
 import type { TFunction } from 'i18next';
 import { formatBytes, formatDurationMs } from '#ui/components/format.tsx';
-import { DAY_MS, HOUR_MS } from '#ui/components/time-units.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#ui/components/time-units.ts';
 
 const UNITS = {
   size: [
@@ -14,8 +14,8 @@ const UNITS = {
   duration: [
     ['d', DAY_MS],
     ['h', HOUR_MS],
-    ['m', 60_000],
-    ['s', 1000],
+    ['m', MINUTE_MS],
+    ['s', SECOND_MS],
     ['ms', 1],
   ],
 } as const;
@@ -47,12 +47,10 @@ export function formatSetting(t: TFunction, name: string, value: unknown): strin
   if (typeof value === 'number') return formatAmount(name, value);
   if (typeof value === 'boolean') return t(value ? 'settings.on' : 'settings.off');
   if (typeof value !== 'object' || value === null) return String(value ?? '');
-  if (!Array.isArray(value))
-    return (
-      Object.entries(value)
-        .map(([key, part]) => `${key}: ${formatSetting(t, key, part)}`)
-        .join(', ') || t('settings.on')
-    );
+  if (!Array.isArray(value)) {
+    const fields = Object.entries(value).map(([key, part]) => `${key}: ${formatSetting(t, key, part)}`);
+    return fields.length > 0 ? fields.join(', ') : t('settings.on');
+  }
   if (value.some((item) => typeof item === 'object')) return t('settings.rows', { count: value.length });
   return value.map((item) => formatSetting(t, name, item)).join(', ');
 }

@@ -10,6 +10,9 @@ type FieldName =
   'organization' | 'language' | 'country' | 'timeZone' | 'domains' | 'hostname' | 'source' | 'crlUrl';
 type Language = SetupState['organisation']['language'];
 
+const browserCountry = (): string => /-([A-Z]{2})$/.exec(navigator.language)?.[1] ?? '';
+const browserTimeZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 function toCaAnswer({ source, organization, country, crlUrl }: StepValues<FieldName>): Answers['authority'] {
   if (source === 'import') return { kind: 'import' };
   if (crlUrl.trim() === '') return null;
@@ -26,9 +29,8 @@ export const organisationQuestion: Question<FieldName> = {
     return {
       organization: answers.organisation?.name ?? ca?.organization ?? (isDemo ? '' : organisation.name),
       language: answers.organisation?.language ?? (isDemo ? uiLanguage : organisation.language),
-      country:
-        answers.organisation?.country ?? ca?.country ?? /-([A-Z]{2})$/.exec(navigator.language)?.[1] ?? '',
-      timeZone: answers.timeZone ?? (isDemo ? Intl.DateTimeFormat().resolvedOptions().timeZone : timeZone()),
+      country: answers.organisation?.country ?? ca?.country ?? browserCountry(),
+      timeZone: answers.timeZone ?? (isDemo ? browserTimeZone() : timeZone()),
       domains: (answers.domains ?? (isDemo ? [] : domains)).join(', '),
       hostname: answers.hostname ?? (isDemo ? '' : hostname),
       source: answers.authority?.kind ?? 'own',

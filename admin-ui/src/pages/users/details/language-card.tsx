@@ -32,7 +32,9 @@ export function LanguageCard({ address }: { address: string }) {
       invalidates: [trpc.externalUsers.list, ...AUDIT_QUERIES],
     },
   );
-  if (!user || (!user.pdf && (user.webmail === null || user.webmail === 'closed'))) return null;
+  if (!user) return null;
+  const hasWebmailAccount = user.webmail !== null && user.webmail !== 'closed';
+  if (!user.pdf && !hasWebmailAccount) return null;
   return (
     <Card title={t('person.language.title')}>
       <SelectField<Language | ''>

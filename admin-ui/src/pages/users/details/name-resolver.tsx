@@ -15,10 +15,12 @@ interface NameResolverProps {
   children(resolved: ResolvedName): ReactNode;
 }
 
+const kindOf = (name: string): NameResolverProps['kind'] => (name.includes('@') ? 'address' : 'domain');
+
 export function NameResolver({ kind, name, children }: NameResolverProps) {
   const { t } = useTranslation();
   const query = useQuery(trpc.people.locate.queryOptions({ name }));
-  if (query.data && query.data.name.includes('@') === (kind === 'address')) return children(query.data);
+  if (query.data && kindOf(query.data.name) === kind) return children(query.data);
   return (
     <>
       {!query.isPending && <PageHeader title={name} actions={<LookUpButton kind={kind} />} />}
