@@ -30,24 +30,11 @@ export interface CertificateJobOptions {
 
 /** Returns a function that stops the jobs and resolves once they have finished. */
 export function startCertificateJobs(options: CertificateJobOptions): () => Promise<void> {
-  const { ports, certificateAuthority, models, node, nowMs, isLeader, log } = options;
+  const { ports, isLeader, log } = options;
   const controller = new AbortController();
   const { signal } = controller;
   const wait = (ms: number): Promise<void> => pause(ms, signal);
   const step = createReissueStep({ ...options, ca: ports, ledger: ports.ledger, wait });
-
-  async function renew(): Promise<void> {
-    if (!(await isLeader('crl'))) return; // Another gateway does it.
-    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'renewal', atMs: nowMs() };
-    await renewIntermediateCas(ports, certificateAuthority, meta);
-    await certificateAuthority.ensureCrl(meta);
-    await renewUserCertificates(ports, certificateAuthority, models, meta, (address, reason) =>
-      log.warn({ address, why: reason }, 'certificate not renewed'),
-    );
-    await renewOpenPgpKeys(models, ports, { ...meta, requestId: randomUUID() }, (address, reason) =>
-      log.warn({ address, why: reason }, 'OpenPGP key not renewed'),
-    );
-  }
 
   async function reissue(): Promise<void> {
     while (!signal.aborted && (await isLeader('crl'))) {
@@ -68,11 +55,25 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
     }
   };
   const running = [
-    repeat(renew, RENEW_MS, 'could not renew certificates, keys and CRLs'),
+    repeat(() => renew(options), RENEW_MS, 'could not renew certificates, keys and CRLs'),
     repeat(reissue, POLL_MS, 'could not reissue certificates'),
   ];
   return async () => {
     controller.abort();
     await Promise.all(running);
   };
+}
+
+async function renew(options: CertificateJobOptions): Promise<void> {
+  const { ports, certificateAuthority, models, node, nowMs, isLeader, log } = options;
+  if (!(await isLeader('crl'))) return; // Another gateway does it.
+  const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'renewal', atMs: nowMs() };
+  await renewIntermediateCas(ports, certificateAuthority, meta);
+  await certificateAuthority.ensureCrl(meta);
+  await renewUserCertificates(ports, certificateAuthority, models, meta, (address, reason) =>
+    log.warn({ address, why: reason }, 'certificate not renewed'),
+  );
+  await renewOpenPgpKeys(models, ports, { ...meta, requestId: randomUUID() }, (address, reason) =>
+    log.warn({ address, why: reason }, 'OpenPGP key not renewed'),
+  );
 }

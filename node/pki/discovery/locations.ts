@@ -10,6 +10,7 @@ import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { daneName } from '#node/pki/key-search/query-dane.ts';
 
 export const DOCUMENT_PATH = '/.well-known/mail-domain-key';
+const RECORD_TTL_S = 3600;
 
 export const recordName = (domain: string): string => `_mail-domain-key.${domain}`;
 
@@ -30,7 +31,7 @@ export function formatKeyDocument({ text, keys }: DomainPublication): string {
 }
 
 const formatTxtLine = (domain: string, text: string): string =>
-  `${recordName(domain)}. 3600 IN TXT ${formatZoneRecord(text)}`;
+  `${recordName(domain)}. ${RECORD_TTL_S} IN TXT ${formatZoneRecord(text)}`;
 
 /** The zone file line that announces the HTTPS document. It never changes. */
 export const formatPointerLine = (domain: string): string => formatTxtLine(domain, HTTPS_POINTER);
@@ -47,5 +48,5 @@ function formatKeyLine(domain: string, { technology, bytes }: DomainKey): string
     technology === 'smime'
       ? `SMIMEA 3 0 0 ${binary.toString('hex')}`
       : `OPENPGPKEY ${binary.toString('base64')}`;
-  return `${daneName(domainKeysAddress(domain), technology)}. 3600 IN ${data}`;
+  return `${daneName(domainKeysAddress(domain), technology)}. ${RECORD_TTL_S} IN ${data}`;
 }

@@ -10,6 +10,12 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
 const SOURCES = ['dl.cpp', 'common.cpp', 'main.cpp'];
+const COMPILER_OPTIONS = ['-shared', '-fPIC', '-O2', '-std=c++17', '-w'];
+const DEFINES = [
+  '-DNODE_GYP_MODULE_NAME=pkcs11',
+  '-DBUILDING_NODE_EXTENSION',
+  '-DNAPI_DISABLE_CPP_EXCEPTIONS',
+];
 const BUILD_MS_MAX = 300_000;
 
 /** Tells the administrator why the package cannot be used and what to do. */
@@ -54,23 +60,19 @@ export function buildAddon(): string {
       `pkcs11js has to be compiled, but this user has no write permission (${(error as Error).message}): run \`sealgate hsm build\` as the owner of the installed files`,
     );
   }
-  const options = ['-shared', '-fPIC', '-O2', '-std=c++17', '-w'];
-  const defines = [
-    '-DNODE_GYP_MODULE_NAME=pkcs11',
-    '-DBUILDING_NODE_EXTENSION',
-    '-DNAPI_DISABLE_CPP_EXCEPTIONS',
-  ];
+  compile({ folder, headers, output: tempFile });
+  renameSync(tempFile, file);
+  return file;
+}
+
+function compile({ folder, headers, output }: Record<'folder' | 'headers' | 'output', string>): void {
   const includes = ['-I', join(folder, 'includes'), '-I', headers];
   const sources = SOURCES.map((name) => join(folder, 'src', name));
-  const result = spawnSync('c++', [...options, ...defines, ...includes, ...sources, '-o', tempFile, '-ldl'], {
-    encoding: 'utf8',
-    timeout: BUILD_MS_MAX,
-  });
+  const args = [...COMPILER_OPTIONS, ...DEFINES, ...includes, ...sources, '-o', output, '-ldl'];
+  const result = spawnSync('c++', args, { encoding: 'utf8', timeout: BUILD_MS_MAX });
   if (result.error)
     throw new AddonError(
       `pkcs11js has to be compiled, but no C++ compiler was found (${result.error.message}): install one (Debian: apt-get install g++), then run \`sealgate hsm build\``,
     );
   if (result.status !== 0) throw new AddonError(`the compiler failed: ${result.stderr.split('\n')[0]}`);
-  renameSync(tempFile, file);
-  return file;
 }

@@ -60,16 +60,16 @@ export class SourceClient {
     return response;
   }
 
-  #updatePause(server: string, response: LookupResult): void {
+  #updatePause(rateLimitKey: string, response: LookupResult): void {
     // Requests that were already in flight do not cancel a `Retry-After`.
-    const pause = this.#paused.get(server);
+    const pause = this.#paused.get(rateLimitKey);
     if (pause?.failure.retryAtMs !== undefined && pause.untilMs > this.#ports.nowMs()) return;
     if (response.kind === 'unavailable' && !response.isRequestSpecific)
-      this.#paused.set(server, {
+      this.#paused.set(rateLimitKey, {
         untilMs: computeRetryTime(this.#ports.nowMs(), response.retryAtMs),
         failure: response,
       });
-    else this.#paused.delete(server);
+    else this.#paused.delete(rateLimitKey);
   }
 }
 

@@ -34,6 +34,7 @@ export function findDiscoveredKeys(
   const domain = getDomain(address);
   const usable = keys.filter((key) => checkDomainKey(models, key, nowMs) === null);
   const unusable = keys.filter((key) => !usable.includes(key));
+  const [firstUnusable] = unusable;
   const keyBytes = (technology: DomainKey['technology']): Uint8Array | null => {
     const key = usable.find((candidate) => candidate.technology === technology);
     return key ? fromBase64Url(key.bytes) : null;
@@ -43,11 +44,11 @@ export function findDiscoveredKeys(
     smime: keyBytes('smime'),
     openpgp: keyBytes('openpgp'),
     origin: reason(`domainKeyLookup.${keys.length === 0 ? 'withdrawn' : via}`, { domain, date }),
-    ...(unusable[0] && {
+    ...(firstUnusable && {
       unusable: {
         failure: 'key-lookup-failed',
         methods: unusable.map(({ technology }) => technology),
-        why: `the domain key of ${domain} is ${checkDomainKey(models, unusable[0], nowMs)}, and has not been replaced or withdrawn`,
+        why: `the domain key of ${domain} is ${checkDomainKey(models, firstUnusable, nowMs)}, and has not been replaced or withdrawn`,
         isKeyKnown: true,
       },
     }),

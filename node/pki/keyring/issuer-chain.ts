@@ -35,14 +35,20 @@ export function getKnownIssuerChain(
   }
   const cached = chains.byCertificate.get(certificate.sha256);
   if (cached) return cached;
+  const chain = buildChain(models, certificate);
+  chains.byCertificate.set(certificate.sha256, chain);
+  return chain;
+}
+
+function buildChain(models: Models, certificate: X509Certificate): X509Certificate[] {
   const chain: X509Certificate[] = [];
-  for (let last = certificate; !last.isSelfIssued && chain.length < ISSUERS_MAX; ) {
+  let last = certificate;
+  while (!last.isSelfIssued && chain.length < ISSUERS_MAX) {
     const issuer = findIssuer(models, last);
     if (!issuer) break;
     chain.push(issuer);
     last = issuer;
   }
-  chains.byCertificate.set(certificate.sha256, chain);
   return chain;
 }
 

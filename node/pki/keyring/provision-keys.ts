@@ -27,35 +27,39 @@ export interface ProvisioningPorts {
 
 export function createKeyProvisioner(ports: ProvisioningPorts): ProvisionKeys {
   const inFlight = new Map<string, Promise<void>>();
-
-  async function provision(address: string, method: 'smime' | 'openpgp'): Promise<void> {
-    const domain = ports.models.users.findDomain(address);
-    const user = ports.models.users.findEnrolled(address);
-    if (!domain || (!user && !domain.settings.enrolAtFirstNeed)) return; // The pipeline then reports that the sender has no key.
-    const { writable, reason } = await ports.ledger.status();
-    // Fail before generating a key that could not be recorded. An OpenPGP key cannot be renewed offline.
-    const isRenewal =
-      method === 'openpgp' && ports.models.ownKeys.get(user?.openPgp?.keyId ?? '')?.status === 'active';
-    if (!writable && (isRenewal || !(await ports.ledger.offline.status()).active))
-      throw new LogError('no-quorum', reason);
-    const name = user?.name ?? parseDomainKeysAddress(address) ?? '';
-    const meta = {
-      requestId: randomUUID(),
-      actor: `node/${ports.node}`,
-      reason: 'first message to be signed',
-      atMs: ports.nowMs(),
-    };
-    const request = { address, name, isOnDemand: true };
-    if (method === 'smime') await ports.certificateAuthority.enrol(request, meta);
-    else await provisionOpenPgpKey(ports, { ...request, language: domain.settings.language }, meta);
-    const { position } = await ports.ledger.head();
-    await ports.feed.waitForPosition(position);
-  }
-
   return (address, method) => {
     const key = `${method}|${addressKey(address)}`;
-    const running = inFlight.get(key) ?? provision(address, method).finally(() => inFlight.delete(key));
+    const running =
+      inFlight.get(key) ?? provision(ports, address, method).finally(() => inFlight.delete(key));
     inFlight.set(key, running);
     return running;
   };
+}
+
+async function provision(
+  ports: ProvisioningPorts,
+  address: string,
+  method: 'smime' | 'openpgp',
+): Promise<void> {
+  const domain = ports.models.users.findDomain(address);
+  const user = ports.models.users.findEnrolled(address);
+  if (!domain || (!user && !domain.settings.enrolAtFirstNeed)) return; // The pipeline then reports that the sender has no key.
+  const { writable, reason } = await ports.ledger.status();
+  // Fail before generating a key that could not be recorded. An OpenPGP key cannot be renewed offline.
+  const isRenewal =
+    method === 'openpgp' && ports.models.ownKeys.get(user?.openPgp?.keyId ?? '')?.status === 'active';
+  if (!writable && (isRenewal || !(await ports.ledger.offline.status()).active))
+    throw new LogError('no-quorum', reason);
+  const name = user?.name ?? parseDomainKeysAddress(address) ?? '';
+  const meta = {
+    requestId: randomUUID(),
+    actor: `node/${ports.node}`,
+    reason: 'first message to be signed',
+    atMs: ports.nowMs(),
+  };
+  const request = { address, name, isOnDemand: true };
+  if (method === 'smime') await ports.certificateAuthority.enrol(request, meta);
+  else await provisionOpenPgpKey(ports, { ...request, language: domain.settings.language }, meta);
+  const { position } = await ports.ledger.head();
+  await ports.feed.waitForPosition(position);
 }

@@ -34,6 +34,6 @@ export const transport = z.discriminatedUnion('scheme', [
 ]);
 
 export const wrappedKey = z.strictObject({
-  transportKey: z.instanceof(Uint8Array),
-  privateKey: z.instanceof(Uint8Array),
+  transportKey: octets,
+  privateKey: octets,
 });

@@ -35,12 +35,14 @@ function findTrustBasis(models: ReadModels, leaf: X509Certificate, domain: strin
   if (assigned.includes(leaf.sha256)) return 'operator';
   const hasPrivateKey = certificates.get(leaf.sha256)?.facts.keyId != null;
   if (hasPrivateKey && users.findDomain(`@${domain}`) !== null) return null;
-  const cas = assigned.flatMap((sha256) => {
-    const record = certificates.get(sha256);
-    if (!record?.facts.usages.includes('ca') || record.status !== 'known' || record.trust === 'distrusted')
-      return [];
-    if (isDistrustedRoot(models.publicRoots.store, record.facts.publicKeySha256)) return [];
-    return [readCertificateCached(fromBase64Url(record.facts.der))];
-  });
+  const cas = assigned.flatMap((sha256) => findUsableCa(models, sha256) ?? []);
   return cas.length > 0 ? cas : undefined;
+}
+
+function findUsableCa({ certificates, publicRoots }: ReadModels, sha256: string): X509Certificate | null {
+  const record = certificates.get(sha256);
+  if (!record?.facts.usages.includes('ca') || record.status !== 'known') return null;
+  if (record.trust === 'distrusted' || isDistrustedRoot(publicRoots.store, record.facts.publicKeySha256))
+    return null;
+  return readCertificateCached(fromBase64Url(record.facts.der));
 }

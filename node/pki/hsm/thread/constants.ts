@@ -1,6 +1,7 @@
 /** PKCS#11 constants that `pkcs11js` does not define. */
 import pkcs11 from 'pkcs11js';
 import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
+
 export const CKZ_DATA_SPECIFIED = 1;
 export const CKS_RO_PUBLIC_SESSION = 0;
 export const CKS_RO_USER_FUNCTIONS = 1;
@@ -17,8 +18,7 @@ export const CKK_EC_EDWARDS = 0x40;
 export const CKK_EC_MONTGOMERY = 0x41;
 export const CKR_ACTION_PROHIBITED = 0x1b;
 
-// Each hash and its mask generation function, for RSA-PSS and RSA-OAEP parameters.
-
+/** Each hash and its mask generation function, for RSA-PSS and RSA-OAEP parameters. */
 export const HASH_PARAMETERS: Readonly<Record<HashName, { readonly hashAlg: number; readonly mgf: number }>> =
   {
     sha1: { hashAlg: pkcs11.CKM_SHA_1, mgf: pkcs11.CKG_MGF1_SHA1 },

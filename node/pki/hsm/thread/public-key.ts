@@ -24,6 +24,8 @@ export const X25519_PARAMETERS = [
 
 const DER_OCTET_STRING = 0x04;
 const UNCOMPRESSED = 0x04;
+const CURVE25519_KEY_BYTES = 32;
+const THUMBPRINT_BYTES = 20;
 
 const exportSpki = (key: KeyObject): Buffer => key.export({ type: 'spki', format: 'der' });
 
@@ -39,18 +41,23 @@ export function readPublicKey(session: TokenSession, object: Handle): Buffer {
     pkcs11.CKA_EC_PARAMS,
     pkcs11.CKA_EC_POINT,
   ]);
+  return jwkToSpki(toCurveJwk(parameters!, encodedPoint!));
+}
+
+/** The point may be wrapped in an OCTET STRING, as specified, or bare, so it is read from the end. */
+function toCurveJwk(parameters: Buffer, encodedPoint: Buffer): JsonWebKey {
   for (const [crv, names] of Object.entries({ Ed25519: ED25519_PARAMETERS, X25519: X25519_PARAMETERS }))
-    if (names.some((candidate) => candidate.equals(parameters!)))
-      return jwkToSpki({ kty: 'OKP', crv, x: encodedPoint!.subarray(-32).toString('base64url') });
-  const [crv, curve] =
-    Object.entries(CURVES).find(([, candidate]) => candidate.parameters.equals(parameters!)) ?? [];
-  if (!curve) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
-  const point = encodedPoint!.subarray(-(2 * curve.bytes + 1)); // Wrapped in an OCTET STRING as specified, or bare.
-  const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(encodedPoint![0]!);
+    if (names.some((candidate) => candidate.equals(parameters)))
+      return { kty: 'OKP', crv, x: encodedPoint.subarray(-CURVE25519_KEY_BYTES).toString('base64url') };
+  const found = Object.entries(CURVES).find(([, candidate]) => candidate.parameters.equals(parameters));
+  if (!found) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
+  const [crv, curve] = found;
+  const point = encodedPoint.subarray(-(2 * curve.bytes + 1));
+  const isPoint = point[0] === UNCOMPRESSED && [UNCOMPRESSED, DER_OCTET_STRING].includes(encodedPoint[0]!);
   if (!isPoint) throw new HsmError('wrong-key-type', 'the module returned an EC point in an unknown format');
   const x = point.subarray(1, 1 + curve.bytes);
   const y = point.subarray(1 + curve.bytes);
-  return jwkToSpki({ kty: 'EC', crv: crv!, x: x.toString('base64url'), y: y.toString('base64url') });
+  return { kty: 'EC', crv, x: x.toString('base64url'), y: y.toString('base64url') };
 }
 
 const jwkToSpki = (jwk: JsonWebKey): Buffer => exportSpki(createPublicKey({ key: jwk, format: 'jwk' }));
@@ -72,4 +79,4 @@ export function parsePublicKey(spki: Uint8Array): KeyObject {
 
 /** The id under which a trusted key is stored on the token. */
 export const thumbprint = (spki: Uint8Array): Buffer =>
-  hash('sha256', exportSpki(parsePublicKey(spki)), 'buffer').subarray(0, 20);
+  hash('sha256', exportSpki(parsePublicKey(spki)), 'buffer').subarray(0, THUMBPRINT_BYTES);
