@@ -44,6 +44,7 @@ export function createCaCache(
 }
 
 const AGE_MAX_S = 3600; // A revocation reaches all clients within an hour.
+const ETAG_CHARS = 22; // 132 bits of the digest.
 
 /** Finds a file by its URL path. */
 export type PublicationFinder = (path: string) => Promise<Publication | null> | Publication | null;
@@ -64,7 +65,7 @@ export function servePublications(
   app.get(route, async (request: FastifyRequest, reply) => {
     const found = await find(requestPath(request));
     if (!found) return sendNotFound(reply);
-    const etag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, 22)}"`;
+    const etag = `"${createHash('sha256').update(found.bytes).digest('base64url').slice(0, ETAG_CHARS)}"`;
     const ageS = Math.max(0, Math.min(AGE_MAX_S, Math.floor((found.expiresAtMs - Date.now()) / 1000)));
     reply.headers({ etag, 'cache-control': `public, max-age=${ageS}` });
     if (found.modifiedMs > 0) reply.header('last-modified', new Date(found.modifiedMs).toUTCString());

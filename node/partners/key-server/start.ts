@@ -24,10 +24,10 @@ export const start: StartProcess = async (context) => {
   const { address, ldapPort, ldapsPort, proxyProtocol } = settings.publish;
   const certificate = await loadListenerCertificate(context, 'publish');
   const keys = createPublicKeysClient(layout);
-  const lookUp = createRateLimitedLookup((error) => log.warn({ error: error.message }, 'key lookup failed'));
-  const lookUpChallenge = createRateLimitedLookup((error) =>
-    log.warn({ error: error.message }, 'ACME challenge lookup failed'),
-  );
+  const createLookup = (failureMessage: string) =>
+    createRateLimitedLookup((error) => log.warn({ error: error.message }, failureMessage));
+  const lookUp = createLookup('key lookup failed');
+  const lookUpChallenge = createLookup('ACME challenge lookup failed');
   const ocsp = createIpcClient<OcspPort>(layout.ocspSocket);
   const server = await startServer(
     {
@@ -38,9 +38,7 @@ export const start: StartProcess = async (context) => {
       log,
       findChallenge: (client, token) => lookUpChallenge(client, () => keys.keyAuthorization({ token })),
       handleOcsp: (request) => ocsp.call('respond', { request }),
-      lookUpStatus: createRateLimitedLookup((error) =>
-        log.warn({ error: error.message }, 'OCSP request failed'),
-      ),
+      lookUpStatus: createLookup('OCSP request failed'),
     },
     certificate,
   );

@@ -25,27 +25,31 @@ function linkify(line: string): Html {
   return html`${parts}`;
 }
 
+/** A paragraph of the parts that are not empty, or null if there are none. */
+function renderLine(...parts: (Html | '')[]): Html | null {
+  const nonEmpty = parts.filter((part) => part !== '');
+  return nonEmpty.length === 0 ? null : html`<p>${joinHtml(nonEmpty, ' · ')}</p>`;
+}
+
 /** The contact details, the footer text, and the links to the legal notice and privacy policy. */
 export function brandFooter({ organisation, footer, contact }: Branding, language: Language): Html {
   const t = pageTexts(language);
   const { phone = '', email = '', address = '', legalUrl = '', privacyUrl = '' } = contact ?? {};
-  const renderLine = (...parts: (Html | '')[]): Html | null => {
-    const nonEmpty = parts.filter((part) => part !== '');
-    return nonEmpty.length === 0 ? null : html`<p>${joinHtml(nonEmpty, ' · ')}</p>`;
-  };
   const lines = [organisation, ...address.split('\n')].filter(Boolean).map((text) => html`${text}`);
   const postalAddress = address && joinHtml(lines, '<br>');
   const text = footer
     .split(/\n{2,}/)
     .filter((paragraph) => paragraph.trim() !== '')
     .map((paragraph) => html`<p>${joinHtml(paragraph.split('\n').map(linkify), '<br>')}</p>`);
-  return html`${renderLine(postalAddress)}${renderLine(
+  const contactLine = renderLine(
     phone && html`<a href="${telUrl(phone)}">${phone.replaceAll(' ', '\u00a0')}</a>`,
     email && html`<a href="mailto:${email}">${email}</a>`,
-  )}${text}${renderLine(
+  );
+  const legalLine = renderLine(
     legalUrl && externalLink(legalUrl, t('branding.legalNotice')),
     privacyUrl && externalLink(privacyUrl, t('branding.privacyPolicy')),
-  )}`;
+  );
+  return html`${renderLine(postalAddress)}${contactLine}${text}${legalLine}`;
 }
 
 /** A padlock on the organisation's colour. Logos are too wide to be legible at 16 pixels. */

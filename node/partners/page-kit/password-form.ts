@@ -15,14 +15,17 @@ export interface PasswordForm {
   readonly username?: string;
 }
 
+interface PageContent {
+  readonly title: string;
+  readonly lead: string;
+  readonly button: string;
+  /** Fields that precede the new password, and take the focus from it. */
+  readonly before?: Html | null;
+}
+
 export function choosePasswordPage(
   pageContext: PageContext,
-  {
-    title,
-    lead,
-    button,
-    before = null,
-  }: { title: string; lead: string; button: string; before?: Html | null },
+  { title, lead, button, before = null }: PageContent,
   form: PasswordForm,
 ): string {
   const { language } = pageContext;

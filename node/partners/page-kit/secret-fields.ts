@@ -27,9 +27,17 @@ export function passwordField(language: Language, options: PasswordOptions = {})
   const t = pageTexts(language);
   const { name = 'password', label = t('common.password'), username = '', charactersMin } = options;
   const { attributes, hint } = fieldExtras(name, options);
-  return html`${username !== '' && html`<input name="username" type="text" autocomplete="username" value="${username}" readonly hidden>`}
+  const usernameField =
+    username !== '' &&
+    html`<input name="username" type="text" autocomplete="username" value="${username}" readonly hidden>`;
+  const autocomplete = options.isNew ? 'new-password' : 'current-password';
+  const inputMode = options.isNumeric === true && new Html(' inputmode="numeric"');
+  const minLength = charactersMin !== undefined && html` minlength="${charactersMin}"`;
+  const input = html`<input id="${name}" name="${name}" type="password" autocomplete="${autocomplete}"${inputMode} autocapitalize="none" autocorrect="off" spellcheck="false"${minLength} maxlength="512"${attributes}>`;
+  const toggle = html`<button type="button" class="quiet" aria-controls="${name}" data-show="${t('common.showPassword')}" data-hide="${t('common.hidePassword')}" hidden>${t('common.showPassword')}</button>`;
+  return html`${usernameField}
 <label for="${name}">${label}</label>
-<div class="secret"><input id="${name}" name="${name}" type="password" autocomplete="${options.isNew ? 'new-password' : 'current-password'}"${options.isNumeric === true && new Html(' inputmode="numeric"')} autocapitalize="none" autocorrect="off" spellcheck="false"${charactersMin !== undefined && html` minlength="${charactersMin}"`} maxlength="512"${attributes}><button type="button" class="quiet" aria-controls="${name}" data-show="${t('common.showPassword')}" data-hide="${t('common.hidePassword')}" hidden>${t('common.showPassword')}</button></div>
+<div class="secret">${input}${toggle}</div>
 ${hint}`;
 }
 

@@ -7,6 +7,11 @@ import en from '#locales/en/pages.json' with { type: 'json' };
 import fr from '#locales/fr/pages.json' with { type: 'json' };
 import nl from '#locales/nl/pages.json' with { type: 'json' };
 
+const KB = 1024;
+const MB = 1024 * KB;
+/** A wait is given in the smaller unit up to this many of them. */
+const WAIT_UNITS_MAX = 90;
+
 export const pageTexts = createTranslator({ en, de, nl, fr });
 
 /** A site's own texts, together with the shared ones under `common`. */
@@ -24,8 +29,8 @@ export function withPageTexts<C extends Catalogue>(
 /** A waiting time in a single unit, rounded up. */
 export function formatWait(language: Language, ms: number): string {
   const t = pageTexts(language);
-  if (ms <= 90_000) return t('common.seconds', { count: Math.ceil(ms / 1000) });
-  if (ms <= 90 * MINUTE_MS) return t('common.minutes', { count: Math.ceil(ms / MINUTE_MS) });
+  if (ms <= WAIT_UNITS_MAX * 1000) return t('common.seconds', { count: Math.ceil(ms / 1000) });
+  if (ms <= WAIT_UNITS_MAX * MINUTE_MS) return t('common.minutes', { count: Math.ceil(ms / MINUTE_MS) });
   return t('common.hours', { count: Math.ceil(ms / HOUR_MS) });
 }
 
@@ -33,8 +38,8 @@ export const lockedText = (language: Language, waitMs: number): string =>
   pageTexts(language)('common.locked', { time: formatWait(language, waitMs) });
 
 export function formatFileSize(language: Language, bytes: number): string {
-  const inMb = bytes >= 1024 * 1024;
-  const number = inMb ? bytes / (1024 * 1024) : Math.ceil(bytes / 1024);
+  const inMb = bytes >= MB;
+  const number = inMb ? bytes / MB : Math.ceil(bytes / KB);
   const text = new Intl.NumberFormat(language, { maximumFractionDigits: inMb ? 1 : 0 }).format(number);
   return `${text} ${inMb ? 'MB' : 'KB'}`;
 }

@@ -3,13 +3,12 @@
 import type { FastifyRequest } from 'fastify';
 import type { AddInBackend } from '#node/partners/add-in/port.ts';
 import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
-import { browserLanguage } from '#node/partners/page-kit/http.ts';
+import { browserLanguage, relativeRoot } from '#node/partners/page-kit/http.ts';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
-import { relativeRoot } from '../page-kit/http.ts';
 import type { Cookies } from './cookies.ts';
 
 export interface PortalDeps {

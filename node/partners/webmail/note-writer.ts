@@ -34,6 +34,7 @@ export function createNoteWriter(
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).sealAll(header, []));
     const tempFile = join(folder, randomBytes(16).toString('hex'));
     writeFileSync(tempFile, sealed, { mode: FILE_MODE, flush: true });
-    outbox.put(`n.${newSpoolId('webmail', 1, note.atMs).split('.')[2]}`, tempFile);
+    const [, , uniqueId] = newSpoolId('webmail', 1, note.atMs).split('.');
+    outbox.put(`n.${uniqueId}`, tempFile);
   };
 }

@@ -35,8 +35,7 @@ export function toPublishedKey(
       isIncluded = address !== null && isPublic(addressKey(address));
       if (isIncluded) userIds.push(userId);
     }
-    // In version 3, a length octet precedes the signature type.
-    if (tag === TAG.signature && content[content[0] === 3 ? 2 : 1] === KEY_REVOCATION) revoked = true;
+    if (tag === TAG.signature && getSignatureType(content) === KEY_REVOCATION) revoked = true;
     if (isIncluded) publishedPackets.push(publicKey.subarray(start, end));
   }
   if (userIds.length === 0) return null;
@@ -51,10 +50,19 @@ export function toPublishedKey(
   };
 }
 
+/** In version 3, a length octet precedes the signature type. */
+function getSignatureType(signature: Uint8Array): number | undefined {
+  const [version] = signature;
+  return signature[version === 3 ? 2 : 1];
+}
+
 /** RFC 9580 §5.5.2: version, time, algorithm. Version 6 has a length before the key material. */
+const KEY_OFFSETS = { version: 0, time: 1, algorithm: 5, material: 6, materialV6: 10 };
+
 function parsePrimaryKey(primary: Uint8Array): Pick<PublishedKey, 'algorithm' | 'bits' | 'createdAtMs'> {
   const body = Buffer.from(primary.buffer, primary.byteOffset, primary.length);
-  const algorithm = body[5] ?? 0;
-  const bits = ALGORITHMS_WITH_KEY_SIZE.has(algorithm) ? body.readUInt16BE(body[0] === 6 ? 10 : 6) : null;
-  return { algorithm, bits, createdAtMs: body.readUInt32BE(1) * 1000 };
+  const algorithm = body[KEY_OFFSETS.algorithm] ?? 0;
+  const materialOffset = body[KEY_OFFSETS.version] === 6 ? KEY_OFFSETS.materialV6 : KEY_OFFSETS.material;
+  const bits = ALGORITHMS_WITH_KEY_SIZE.has(algorithm) ? body.readUInt16BE(materialOffset) : null;
+  return { algorithm, bits, createdAtMs: body.readUInt32BE(KEY_OFFSETS.time) * 1000 };
 }

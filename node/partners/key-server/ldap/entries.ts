@@ -14,6 +14,10 @@ import { childDn } from './names.ts';
 
 type Attributes = Entry['attributes'];
 
+/** An attribute without values is omitted. */
+const optionalAttribute = (name: string, values: Attributes[number][1]): Attributes =>
+  values.length === 0 ? [] : [[name, values]];
+
 export function toUserEntry({ address, name, certificates, openPgp }: PublishedUser, parent: string): Entry {
   const classes = ['top', 'person', 'organizationalPerson', 'inetOrgPerson'];
   const displayName = name === '' ? address : name;
@@ -24,9 +28,10 @@ export function toUserEntry({ address, name, certificates, openPgp }: PublishedU
       ['cn', [displayName]],
       ['sn', [displayName.split(' ').at(-1) as string]],
       ['mail', [address]],
-      ...(certificates.length === 0
-        ? []
-        : ([['userCertificate;binary', certificates.map(({ der }) => der)]] as const)),
+      ...optionalAttribute(
+        'userCertificate;binary',
+        certificates.map(({ der }) => der),
+      ),
       ...(openPgp === null ? [] : keyAttributes(openPgp)),
     ],
   };
@@ -42,6 +47,8 @@ export function toKeyEntry(key: PublishedKey, parent: string): Entry {
 
 /** GnuPG's schema, version 2, has names for only these two algorithms. */
 const KEY_TYPES: Readonly<Record<number, string>> = { 1: 'RSA', 17: 'DSS/DH' };
+const SHORT_KEY_ID_DIGITS = 8;
+const KEY_SIZE_DIGITS = 5;
 
 function keyAttributes(key: PublishedKey): Attributes {
   const { fingerprints, userIds, algorithm, bits, createdAtMs, expiresAtMs, revoked, publicKey } = key;
@@ -50,15 +57,18 @@ function keyAttributes(key: PublishedKey): Attributes {
   return [
     ['pgpKey', [writeArmour('PUBLIC KEY BLOCK', publicKey)]],
     ['pgpCertID', [fingerprintToKeyId(primary)]],
-    ['pgpKeyID', [fingerprintToKeyId(primary).slice(-8)]],
+    ['pgpKeyID', [fingerprintToKeyId(primary).slice(-SHORT_KEY_ID_DIGITS)]],
     ['gpgFingerprint', [primary]],
-    ...(subkeys.length === 0 ? [] : ([['gpgSubFingerprint', subkeys]] as const)),
+    ...optionalAttribute('gpgSubFingerprint', subkeys),
     ['pgpUserID', userIds],
     ['gpgMailbox', userIds.flatMap((userId) => parseUserIdAddress(userId) ?? [])],
     ['pgpKeyCreateTime', [formatGeneralizedTime(createdAtMs)]],
-    ...(expiresAtMs === null ? [] : ([['pgpKeyExpireTime', [formatGeneralizedTime(expiresAtMs)]]] as const)),
-    ...(type === undefined ? [] : ([['pgpKeyType', [type]]] as const)),
-    ...(bits === null ? [] : ([['pgpKeySize', [String(bits).padStart(5, '0')]]] as const)),
+    ...optionalAttribute(
+      'pgpKeyExpireTime',
+      expiresAtMs === null ? [] : [formatGeneralizedTime(expiresAtMs)],
+    ),
+    ...optionalAttribute('pgpKeyType', type === undefined ? [] : [type]),
+    ...optionalAttribute('pgpKeySize', bits === null ? [] : [String(bits).padStart(KEY_SIZE_DIGITS, '0')]),
     ['pgpRevoked', [revoked ? '1' : '0']],
     ['pgpDisabled', ['0']],
   ];

@@ -1,3 +1,4 @@
+/** The interface between a session and the webmail server for sending and saving what the partner writes. */
 import { join } from 'node:path';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
@@ -5,7 +6,6 @@ import type { ItemCalls } from '#node/partners/webmail/mailbox/item-calls.ts';
 import type { Client } from '#node/platform/ipc/port.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 
-/** The interface between a session and the webmail server for sending and saving what the partner writes. */
 const UPLOAD_ID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 
 /** `post` is sealed to the gateways' key, and `own` to the mailbox key. */

@@ -1,8 +1,8 @@
 /** Serves the domains' own host names: their certificates, and the ACME challenges that renew them. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { createSecureContext } from 'node:tls';
-import { certificatesByHost } from '#node/pki/tls/host-certificates.ts';
+import { certificatesByHost, type HostCertificates } from '#node/pki/tls/host-certificates.ts';
 import { createSniCallback } from '#node/pki/tls/listener-certificate.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { FrontEndConfig } from './front-end-calls.ts';
@@ -27,11 +27,8 @@ export function withHostCertificates({ certificate, hosts = [] }: FrontEndConfig
  */
 export async function serveAcmeChallenges({ address, hosts = [] }: FrontEndConfig, log: Log): Promise<void> {
   for (const port of new Set(hosts.flatMap(({ challenge }) => challenge?.port ?? []))) {
-    const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, ({ url = '', headers }, response) => {
-      const name = URL.parse(`http://${headers.host}`)?.hostname;
-      const thumbprint = hosts.find(({ host }) => host === name)?.challenge?.thumbprint;
-      const token = CHALLENGE.exec(url)?.[1];
-      const keyAuthorization = token && thumbprint && `${token}.${thumbprint}`;
+    const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, (request, response) => {
+      const keyAuthorization = findKeyAuthorization(hosts, request);
       response
         .writeHead(keyAuthorization ? 200 : 404, { 'content-type': 'text/plain', connection: 'close' })
         .end(keyAuthorization);
@@ -42,4 +39,14 @@ export async function serveAcmeChallenges({ address, hosts = [] }: FrontEndConfi
       log.error({ port, error: error.message }, 'cannot open the port for ACME challenges'),
     );
   }
+}
+
+function findKeyAuthorization(
+  hosts: Readonly<HostCertificates>,
+  { url = '', headers }: IncomingMessage,
+): string | undefined {
+  const name = URL.parse(`http://${headers.host}`)?.hostname;
+  const thumbprint = hosts.find(({ host }) => host === name)?.challenge?.thumbprint;
+  const token = CHALLENGE.exec(url)?.[1];
+  return token && thumbprint && `${token}.${thumbprint}`;
 }

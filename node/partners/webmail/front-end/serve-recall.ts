@@ -31,13 +31,11 @@ async function respond(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const token = request.params['*'];
-  const page = Number(/^\d{1,3}$/.exec(String(request.query.page))?.[0] ?? 0);
-  if (!RECALL_TOKEN.test(token))
-    return sendPage(
-      reply,
-      404,
-      recallProblemPage(await site.buildPageContext(request, null), 'invalid', null),
-    );
+  const page = parsePageNumber(request.query.page);
+  if (!RECALL_TOKEN.test(token)) {
+    const pageContext = await site.buildPageContext(request, null);
+    return sendPage(reply, 404, recallProblemPage(pageContext, 'invalid', null));
+  }
   const isChange = request.method === 'POST';
   const fields = isChange ? parseChange(request.body as URLSearchParams) : {};
   const params = RECALL_PAGE.params.safeParse({ token, page, ...fields });
@@ -48,17 +46,18 @@ async function respond(
   if (result?.kind !== 'message') {
     const problem = result?.kind ?? (isChange ? 'unconfirmed' : 'unavailable');
     const retryPath = problem === 'invalid' ? null : path;
-    return sendPage(
-      reply,
-      result ? 404 : 503,
-      recallProblemPage(await site.buildPageContext(request, path), problem, retryPath),
-    );
+    const pageContext = await site.buildPageContext(request, path);
+    return sendPage(reply, result ? 404 : 503, recallProblemPage(pageContext, problem, retryPath));
   }
   if (isChange && !result.hasFailed)
     return reply.redirect(`./${token}${page > 0 ? `?page=${page}` : ''}`, 303);
   const pageContext = await site.buildPageContext(request, path, result.domain);
   return sendPage(reply, result.hasFailed ? 503 : 200, recallPage(pageContext, result, path, page));
 }
+
+/** Anything but a small number selects the first page. */
+const parsePageNumber = (value: unknown): number =>
+  /^\d{1,3}$/.test(String(value)) ? Number(String(value)) : 0;
 
 /** Each button's value is an action, followed by the row if it applies to only one. */
 function parseChange(fields: URLSearchParams): Partial<Record<keyof RecallPageParams, unknown>> {

@@ -11,8 +11,10 @@ import { deriveMailboxName, networkDigest } from './visitor.ts';
 
 export const PASSWORD_CHARS_MAX = 1000;
 const USER_AGENT_CHARS_MAX = 500;
+const COOKIE_BYTES = 32;
 
 type SessionStartResult = Awaited<ReturnType<FrontEndCalls['beginSession']>>;
+type SubmittedForm = Pick<SignInForm, 'address' | 'password' | 'code' | 'addressCode' | 'isInvited' | 'next'>;
 
 export interface SignInFailure {
   readonly status: number;
@@ -29,13 +31,12 @@ export async function attemptSignIn(
   site: Site,
   request: FastifyRequest,
   reply: FastifyReply,
-  form: Pick<SignInForm, 'address' | 'password' | 'code' | 'addressCode' | 'isInvited' | 'next'>,
+  form: SubmittedForm,
   link = '',
 ): Promise<string | SignInFailure> {
   const { parent, visitors } = site;
-  const { address, code, addressCode, next } = form;
-  const addressSecret = addressCode === undefined ? 'password' : 'address-code';
-  const secret = code ? 'link-code' : addressSecret;
+  const { address, code, next } = form;
+  const secret = getSecretKind(form);
   const shared = await getSharedSettings(site);
   if (!shared) return { status: 503, problem: { kind: 'notReady' } };
   const previousCookieDigest = visitors.getBrowserDigest(request);
@@ -57,7 +58,11 @@ export async function attemptSignIn(
     }).catch(() => 'unavailable' as const); // The session process has failed.
     if (result === 'complete' || result === 'secondFactor') {
       const origin = MAILBOX_NAME.test(address) ? address : link;
-      const cookieDigest = visitors.setSessionCookie(reply, randomBytes(32).toString('base64url'), origin);
+      const cookieDigest = visitors.setSessionCookie(
+        reply,
+        randomBytes(COOKIE_BYTES).toString('base64url'),
+        origin,
+      );
       await parent.completeSignIn({ id, cookieDigest, previousCookieDigest });
       return result === 'complete' ? next : 'second';
     }
@@ -71,4 +76,9 @@ export async function attemptSignIn(
     status: 429,
     problem: { kind: secret === 'password' ? 'locked' : 'rateLimited', waitMs: started.waitMs },
   };
+}
+
+function getSecretKind({ code, addressCode }: SubmittedForm): 'link-code' | 'address-code' | 'password' {
+  if (code) return 'link-code';
+  return addressCode === undefined ? 'password' : 'address-code';
 }

@@ -21,8 +21,9 @@ export function createGatewayTime(): GatewayTime {
       if (Number.isSafeInteger(atMs) && atMs > 0) last = { atMs, receivedAtMs: performance.now() };
     },
     now() {
-      const elapsedMs = last === null ? Number.POSITIVE_INFINITY : performance.now() - last.receivedAtMs;
-      return last === null || elapsedMs > VALID_MS ? null : Math.round(last.atMs + elapsedMs);
+      if (last === null) return null;
+      const elapsedMs = performance.now() - last.receivedAtMs;
+      return elapsedMs > VALID_MS ? null : Math.round(last.atMs + elapsedMs);
     },
   };
 }

@@ -35,12 +35,10 @@ export async function withMessage(
     // Mark it as read before showing anything, so that it can no longer be recalled.
     const isFirstRead = readAtMs === undefined && name.startsWith('m.') && isOpenedByReader(request);
     if (isFirstRead) {
-      for (const _chunk of message.octets.chunks()) {
-        // Reading throws for a damaged message, which must not count as read.
-      }
+      assertReadable(message);
+      const isMarked = await session.parent.setFlag({ name, flag: 'read' });
+      if (!isMarked) return sendRemoved(session, request, reply);
     }
-    if (isFirstRead && !(await session.parent.setFlag({ name, flag: 'read' })))
-      return sendRemoved(session, request, reply);
     return await respond(message, (bytes) => {
       isStreamed = true;
       const out = bytes instanceof Readable ? bytes : Readable.from(copyChunks(bytes), { objectMode: false });
@@ -48,6 +46,13 @@ export async function withMessage(
     });
   } finally {
     if (!isStreamed) message.close();
+  }
+}
+
+/** Throws for a damaged message, which must not count as read. */
+function assertReadable(message: OpenMessage): void {
+  for (const _chunk of message.octets.chunks()) {
+    // Reading is the check.
   }
 }
 

@@ -1,5 +1,5 @@
 /** The compose routes of a session that a PDF's password has opened. Its user is known only from the messages. */
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
@@ -27,20 +27,18 @@ export function servePdfReplies(
   root.register(async (app) => {
     app.addHook('onRequest', async (request, reply) => {
       const { replyAs, answerAt: replyUrl } = (await getLatestMessage()) ?? {};
-      // Replies are accepted while no gateway responds, as in any other mailbox.
-      const isAllowed =
-        replyAs !== undefined &&
-        (isConfirmed ||
-          (await callGateway(session.parent, session.config.shared, MAY_REPLY_TO_PDF, {
-            proof: replyAs.proof,
-            acceptsUnknown: true,
-          })));
-      if (isAllowed === false)
-        return sendPage(reply, 403, noReplyPage(session.buildPageContext(request, null), replyUrl));
+      const refuse = (): FastifyReply =>
+        sendPage(reply, 403, noReplyPage(session.buildPageContext(request, null), replyUrl));
+      if (replyAs === undefined) return refuse();
+      const params = { proof: replyAs.proof, acceptsUnknown: true };
+      const verdict =
+        isConfirmed || (await callGateway(session.parent, session.config.shared, MAY_REPLY_TO_PDF, params));
+      if (verdict === false) return refuse();
       // The gateway that has the password is not connected, and no other could deliver the reply.
-      if (isAllowed !== null && isAllowed !== true)
+      if (verdict !== null && verdict !== true)
         return sendPage(reply, 503, replyUnavailablePage(session.buildPageContext(request, null)));
-      isConfirmed = isAllowed === true;
+      // Replies are accepted while no gateway responds, as in any other mailbox, but the next request asks again.
+      isConfirmed = verdict === true;
     });
     serveCompose(app, session);
   });

@@ -56,21 +56,27 @@ export function mergeOwnerRows(
   incoming: OwnerRow = EMPTY_OWNER_ROW,
   currentRemovalCount = 0,
 ): OwnerRow {
-  const localFactor = local.second;
-  const incomingFactor = incoming.second;
+  const latest = latestFactor(local.second, incoming.second);
+  return {
+    second: getRemovalCount(latest) < currentRemovalCount ? null : latest,
+    signIns: mergeSignIns([...local.signIns, ...incoming.signIns]),
+    closedSeries: Math.max(local.closedSeries, incoming.closedSeries),
+  };
+}
+
+function latestFactor(local: OwnerRow['second'], incoming: OwnerRow['second']): OwnerRow['second'] {
   const order =
-    getRemovalCount(incomingFactor) - getRemovalCount(localFactor) ||
-    (incomingFactor?.atMs ?? 0) - (localFactor?.atMs ?? 0);
-  const latest = order > 0 ? incomingFactor : localFactor;
-  const secondFactor = getRemovalCount(latest) < currentRemovalCount ? null : latest;
+    getRemovalCount(incoming) - getRemovalCount(local) || (incoming?.atMs ?? 0) - (local?.atMs ?? 0);
+  return order > 0 ? incoming : local;
+}
+
+/** Keeps the newest sign-ins, each with the earliest end that was recorded for it. */
+function mergeSignIns(signIns: readonly SignIn[]): SignIn[] {
   const byId = new Map<string, SignIn>();
-  for (const signIn of [...local.signIns, ...incoming.signIns]) {
+  for (const signIn of signIns) {
     const existing = byId.get(signIn.id);
     const endTimes = [existing?.endedAtMs, signIn.endedAtMs].filter((end) => typeof end === 'number');
     byId.set(signIn.id, { ...signIn, endedAtMs: endTimes.length === 0 ? null : Math.min(...endTimes) });
   }
-  const signIns = [...byId.values()]
-    .sort((a, b) => b.atMs - a.atMs || (a.id < b.id ? 1 : -1))
-    .slice(0, SIGN_INS_MAX);
-  return { second: secondFactor, signIns, closedSeries: Math.max(local.closedSeries, incoming.closedSeries) };
+  return [...byId.values()].sort((a, b) => b.atMs - a.atMs || (a.id < b.id ? 1 : -1)).slice(0, SIGN_INS_MAX);
 }

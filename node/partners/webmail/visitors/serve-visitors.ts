@@ -13,6 +13,8 @@ export const VISITOR_PATH = /^(?:contact|upload)\/[\w-][\w.-]{0,252}(?:\/(?:code
 
 type LinkRequest = FastifyRequest<{ Params: { token: string } }>;
 
+const uploadPath = (token: string): string => `upload/${encodeURIComponent(token)}`;
+
 export function serveVisitors(root: FastifyInstance, dependencies: FrontEndDependencies): void {
   const site = createVisitorSite(dependencies);
   const serveForm = createFormHandler(site);
@@ -25,27 +27,33 @@ export function serveVisitors(root: FastifyInstance, dependencies: FrontEndDepen
       url: '/upload/:token',
       handler(request: LinkRequest, reply) {
         const { token } = request.params;
-        const path = `upload/${encodeURIComponent(token)}`;
+        const path = uploadPath(token);
         const pass = UPLOAD_TOKEN.test(token) ? { link: token } : null;
         return serveForm(request, reply, { pass, path, sentPath: `${path}/sent`, startPath: null });
       },
     });
-    app.get('/upload/:token/sent', async (request: LinkRequest, reply) => {
-      const { token } = request.params;
-      const path = `upload/${encodeURIComponent(token)}`;
-      const validatedPass = UPLOAD_TOKEN.test(token)
-        ? await site.call(request, VERIFY_VISITOR_PASS, { pass: { link: token } })
-        : null;
-      const domain = validatedPass?.kind === 'open' ? validatedPass.to : validatedPass?.domain;
-      const context = await site.loadPageContext(request, `${path}/sent`, domain);
-      return sendPage(reply, 200, sentPage(context, { path, startPath: null }, isPending(request)));
-    });
+    app.get('/upload/:token/sent', (request: LinkRequest, reply) => serveSentPage(site, request, reply));
     app.route({
       method: ['GET', 'POST'],
       url: '/upload/:token/revoke',
       handler: (request: LinkRequest, reply) => serveRevocation(site, request, reply),
     });
   });
+}
+
+async function serveSentPage(
+  site: VisitorSite,
+  request: LinkRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const { token } = request.params;
+  const path = uploadPath(token);
+  const pass = UPLOAD_TOKEN.test(token)
+    ? await site.call(request, VERIFY_VISITOR_PASS, { pass: { link: token } })
+    : null;
+  const domain = pass?.kind === 'open' ? pass.to : pass?.domain;
+  const context = await site.loadPageContext(request, `${path}/sent`, domain);
+  return sendPage(reply, 200, sentPage(context, { path, startPath: null }, isPending(request)));
 }
 
 /** Nothing changes until the button is pressed, so link scanners have no effect. */
@@ -55,16 +63,14 @@ async function serveRevocation(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const { token: secret } = request.params;
-  const path = `upload/${encodeURIComponent(secret)}/revoke`;
+  const path = `${uploadPath(secret)}/revoke`;
   const link = UPLOAD_TOKEN.test(secret)
     ? await site.call(request, MANAGE_UPLOAD_LINK, { secret, revokes: request.method === 'POST' })
     : ({ kind: 'unknown' } as const);
-  if (link !== null && link.kind !== 'unknown')
-    return sendPage(
-      reply,
-      200,
-      revokePage(await site.loadPageContext(request, path, link.domain), path, link),
-    );
+  if (link !== null && link.kind !== 'unknown') {
+    const brandedContext = await site.loadPageContext(request, path, link.domain);
+    return sendPage(reply, 200, revokePage(brandedContext, path, link));
+  }
   const context = await site.loadPageContext(request, path);
   return link === null
     ? sendPage(reply, 503, problemPage(context, request.method === 'POST' ? 'notRevoked' : 'unavailable'))
