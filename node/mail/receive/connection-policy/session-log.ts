@@ -25,10 +25,7 @@ export class SessionLog {
 
   command(line: Buffer): void {
     if (!this.#logsCommands) return;
-    const text = line.toString('utf8').slice(0, CHARS_MAX);
-    const loggable = LOGGABLE_COMMAND.exec(text)?.[0] ?? '';
-    const withoutCredentials = /^AUTH/i.test(loggable) ? loggable : text;
-    const command = loggable === '' ? '(not shown)' : withoutCredentials;
+    const command = redactCommand(line.toString('utf8').slice(0, CHARS_MAX));
     this.#log.info({ session: this.#session, command }, 'smtp');
   }
 
@@ -51,4 +48,11 @@ export class SessionLog {
     const fields = { peer, listener, helo, mails: this.#accepted, refused: this.#rejected, seconds };
     this.#log.info({ session: this.#session, ...fields }, 'session ended');
   }
+}
+
+/** Of AUTH, only the mechanism is shown. An unknown command may be a password that was sent out of turn. */
+function redactCommand(text: string): string {
+  const known = LOGGABLE_COMMAND.exec(text)?.[0];
+  if (!known) return '(not shown)';
+  return /^AUTH/i.test(known) ? known : text;
 }

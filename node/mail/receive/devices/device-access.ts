@@ -8,6 +8,14 @@ import { type DeviceActivityLog, openDeviceActivity } from './device-activity.ts
 import { type DeviceRegistry, openDeviceRegistry } from './device-registry.ts';
 import { PasswordCheck } from './password-check.ts';
 
+interface Count {
+  readonly hour: number;
+  /** Messages in that hour. */
+  current: number;
+  /** Messages in the hour before. */
+  readonly previous: number;
+}
+
 /** Counts each device's messages in a sliding hour: the current hour plus a weighted share of the previous one. */
 class HourlyCounter {
   readonly #counts = new Map<string, Count>();
@@ -47,11 +55,4 @@ export function openDeviceAccess(layout: Layout, log: Log): DeviceAccess {
   const activity = openDeviceActivity(deviceActivityPath(layout), log);
   const passwords = new PasswordCheck(devices, activity.lastPeer);
   return { devices, activity, passwords, messageCounts: new HourlyCounter() };
-}
-
-interface Count {
-  hour: number;
-  /** Messages in the current hour; `previous` counts the hour before. */
-  current: number;
-  previous: number;
 }
