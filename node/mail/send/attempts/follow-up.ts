@@ -27,7 +27,7 @@ export async function queueFollowUps(
   if (!followUps || !results.some(({ outcome }) => outcome === 'accepted')) return true;
   try {
     await enqueueFollowUps(
-      followUps.map(({ header, mail }) => ({ header: withPredecessorTime(header, now()), mail })),
+      followUps.map(({ header: next, mail }) => ({ header: withPredecessorTime(next, now()), mail })),
     );
     for (const { header: next } of followUps)
       progress.notify({ type: 'reported', spoolId: toSpoolId(next.queueId), queueId: next.queueId });

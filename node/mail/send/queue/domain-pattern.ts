@@ -20,10 +20,13 @@ export function parseDomainPattern(pattern: string): DomainPattern {
   return {
     matches,
     hasWaitingRecipient: (message) =>
-      // Searches the raw journal line before parsing it. Non-ASCII or upper-case domains need the full check.
-      (message.line.includes(domain) || /[^\x00-\x7f]|@[^"]*[A-Z]/.test(message.line)) &&
+      mayContainDomain(message.line, domain) &&
       parseQueuedState(message).recipients.some(
         ({ state, address }) => state === 'waiting' && matches(address),
       ),
   };
 }
+
+/** Searches the raw journal line, to save parsing it. A non-ASCII or upper-case domain in it needs the full check. */
+const mayContainDomain = (line: string, domain: string): boolean =>
+  line.includes(domain) || /[^\x00-\x7f]|@[^"]*[A-Z]/.test(line);

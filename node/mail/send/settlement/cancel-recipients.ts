@@ -21,16 +21,13 @@ import { type TracePorts, trace, traceResults } from './trace-attempt.ts';
 export async function cancelRecipients(
   ports: ReportPorts & TracePorts,
   attempt: Attempt,
-  { act, domain, text, by, reason }: Cancellation,
+  cancellation: Cancellation,
 ): Promise<boolean> {
+  const { act, domain, by, reason } = cancellation;
   const matches = domain === undefined ? () => true : parseDomainPattern(domain).matches;
   const indices = waitingIndices(attempt).filter((index) => matches(recipientAt(attempt, index).address));
   if (indices.length === 0 || (act === 'return' && isReport(attempt))) return true;
-  const results = indices.map((index): DeliveryResult => {
-    const last = text ? localResult('refused', '5.7.1', text) : getLastResult(attempt, index);
-    const responseText = act === 'return' && isUntried(last.text) ? CANCELLED_TEXTS.en : last.text;
-    return { ...last, text: responseText, outcome: 'refused', status: text ? '5.7.1' : '4.4.7' };
-  });
+  const results = indices.map((index) => toCancelledResult(attempt, index, cancellation));
   const operator = { ...(by ? { by } : {}), ...(reason ? { reason } : {}) };
   const affected = addressesAt(attempt, indices);
   if (act === 'delete') trace(ports, attempt, 'removed', { recipients: affected, operator });
@@ -52,6 +49,13 @@ export async function cancelRecipients(
   }
   recordResults(attempt, indices, results);
   return true;
+}
+
+/** With the operator's own text, the failure is a refusal by policy (5.7.1). Without one, it is an expiry (4.4.7). */
+function toCancelledResult(attempt: Attempt, index: number, { act, text }: Cancellation): DeliveryResult {
+  const last = text ? localResult('refused', '5.7.1', text) : getLastResult(attempt, index);
+  const responseText = act === 'return' && isUntried(last.text) ? CANCELLED_TEXTS.en : last.text;
+  return { ...last, text: responseText, outcome: 'refused', status: text ? '5.7.1' : '4.4.7' };
 }
 
 /** For the trace: notes which failures are not reported to the sender (RFC 3461 §4.1). */
