@@ -21,9 +21,11 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 const WAIT_MS = 10_000; // Generating an RSA key takes a second on a slow machine.
 const POLL_MS = 50;
 
+type Ledger = Pick<LedgerPort, 'readStream' | 'append'>;
+
 /** Returns false if the mailbox has not created them in time. Idempotent. */
 export async function importDemoPartner(
-  ledger: Pick<LedgerPort, 'readStream' | 'append'>,
+  ledger: Ledger,
   layout: Layout,
   atMs: number,
   waitMs = WAIT_MS,
@@ -33,32 +35,37 @@ export async function importDemoPartner(
     if (performance.now() > deadlineMs) return false;
     await sleep(POLL_MS);
   }
-  const certificate = readCertificate(readFileSync(demoCertificateFile(layout)));
-  const facts = toCertificateDetails(certificate, null);
-  const stream = certificateStream(facts.sha256);
-  if ((await ledger.readStream(stream)).length === 0) {
-    const command = {
-      type: 'ImportCertificate' as const,
-      ...facts,
-      origin: 'operator' as const,
-      keyKnownFor: [],
-      at: atMs,
-    };
-    await execute(ledger, certificateDecider, stream, command, createMeta(facts.sha256, atMs));
-  }
-  const key = await describeKey(readFileSync(demoOpenPgpFile(layout)), atMs);
-  const keyStream = partnerKeyStream(key.fingerprint);
-  if ((await ledger.readStream(keyStream)).length === 0) {
-    const command = {
-      type: 'ImportPartnerKey' as const,
-      fingerprint: key.fingerprint,
-      origin: 'operator' as const,
-      ...toPartnerKeyDetails(key),
-      at: atMs,
-    };
-    await execute(ledger, partnerKeyDecider, keyStream, command, createMeta(key.fingerprint, atMs));
-  }
+  await importCertificate(ledger, readFileSync(demoCertificateFile(layout)), atMs);
+  await importOpenPgpKey(ledger, readFileSync(demoOpenPgpFile(layout)), atMs);
   return true;
+}
+
+async function importCertificate(ledger: Ledger, file: Buffer, atMs: number): Promise<void> {
+  const facts = toCertificateDetails(readCertificate(file), null);
+  const stream = certificateStream(facts.sha256);
+  if ((await ledger.readStream(stream)).length > 0) return;
+  const command = {
+    type: 'ImportCertificate' as const,
+    ...facts,
+    origin: 'operator' as const,
+    keyKnownFor: [],
+    at: atMs,
+  };
+  await execute(ledger, certificateDecider, stream, command, createMeta(facts.sha256, atMs));
+}
+
+async function importOpenPgpKey(ledger: Ledger, file: Buffer, atMs: number): Promise<void> {
+  const key = await describeKey(file, atMs);
+  const stream = partnerKeyStream(key.fingerprint);
+  if ((await ledger.readStream(stream)).length > 0) return;
+  const command = {
+    type: 'ImportPartnerKey' as const,
+    fingerprint: key.fingerprint,
+    origin: 'operator' as const,
+    ...toPartnerKeyDetails(key),
+    at: atMs,
+  };
+  await execute(ledger, partnerKeyDecider, stream, command, createMeta(key.fingerprint, atMs));
 }
 
 function createMeta(fingerprint: string, atMs: number): CommandMeta {

@@ -24,30 +24,35 @@ export async function ensureInitialState(
   settings: Settings,
   atMs: number,
 ): Promise<void> {
-  const meta = (step: string): CommandMeta => ({
-    requestId: `first-start|${step}`, // Identical on all gateways, so that only the first records anything.
-    actor: 'system',
-    reason: 'first start',
-    atMs,
-  });
-  await ca.ensure(meta('authority'));
+  await ca.ensure(createMeta('authority', atMs));
+  await ensureRuleSet(ledger, settings, atMs);
+  if (settings.tryOut) await ensureDemoDomain(ledger, atMs);
+}
+
+const createMeta = (step: string, atMs: number): CommandMeta => ({
+  requestId: `first-start|${step}`, // Identical on all gateways, so that only the first records anything.
+  actor: 'system',
+  reason: 'first start',
+  atMs,
+});
+
+/** The first event saves the draft, and the second publishes it. */
+async function ensureRuleSet(ledger: LedgerPort, settings: Settings, atMs: number): Promise<void> {
   const { length: eventCount } = await ledger.readStream(RULE_SET_STREAM);
-  if (eventCount < 2) {
-    const save = {
-      type: 'SaveRuleSetDraft' as const,
-      book: initialRuleSet(settings),
-      at: atMs,
-    };
-    if (eventCount === 0) await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta('draft'));
-    const publish = { type: 'PublishRuleSetDraft' as const, at: atMs };
-    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, publish, meta('publish'));
-  }
-  if (!settings.tryOut) return;
+  if (eventCount >= 2) return;
+  const save = { type: 'SaveRuleSetDraft' as const, book: initialRuleSet(settings), at: atMs };
+  if (eventCount === 0)
+    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, createMeta('draft', atMs));
+  const publish = { type: 'PublishRuleSetDraft' as const, at: atMs };
+  await execute(ledger, ruleSetDecider, RULE_SET_STREAM, publish, createMeta('publish', atMs));
+}
+
+async function ensureDemoDomain(ledger: LedgerPort, atMs: number): Promise<void> {
   const stream = mailDomainStream(DEMO_DOMAIN);
   if ((await ledger.readStream(stream)).length > 0) return;
-  const domainSettings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
-  const add = { type: 'AddMailDomain' as const, domain: DEMO_DOMAIN, settings: domainSettings, at: atMs };
-  await execute(ledger, mailDomainDecider, stream, add, meta('domain'));
+  const settings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
+  const add = { type: 'AddMailDomain' as const, domain: DEMO_DOMAIN, settings, at: atMs };
+  await execute(ledger, mailDomainDecider, stream, add, createMeta('domain', atMs));
 }
 
 function initialRuleSet({ tryOut }: Settings): RuleSet {

@@ -4,6 +4,7 @@ import { NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
 import type { MailSigning } from './signing-key.ts';
 
 const CACHE_TTL_MS = 1000;
+const NO_SIGNERS: MailSigning = { version: '', checks: NO_CHECKS, signers: {} };
 
 /**
  * Caches the signing configuration for a second, so that it is not requested per message. `load` returns null if it is
@@ -30,5 +31,3 @@ export function createSigningCache(
     return pending;
   };
 }
-
-const NO_SIGNERS: MailSigning = { version: '', checks: NO_CHECKS, signers: {} };

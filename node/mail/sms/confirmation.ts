@@ -17,6 +17,14 @@ const MESSAGE_LIST = /^(?:recipients|messages)$/i;
 /** Further fields with an outcome: Infobip's and ASPSMS's. */
 const PROVIDER_FIELDS = ['groupName', 'StatusInfo'];
 
+type JsonFields = ReturnType<typeof listJsonFields>;
+
+/** A field of the response that reports success or failure. */
+interface Outcome {
+  readonly name: string;
+  readonly value: string;
+}
+
 const isSuccess = (text: string): boolean =>
   SUCCESS.test(text) && !FAILURE_HINT.test(text) && !NONE_SENT.test(text);
 
@@ -26,29 +34,43 @@ export function findConfirmationProblem(status: number, bytes: Uint8Array): stri
   if (error !== null) return error;
   const text = bodyText(bytes);
   const fields = listJsonFields(text, JSON_DEPTH_MAX);
-  // Infobip's `status` is an object, whose `groupName` holds the outcome.
-  const outcomes = fields
+  if (listsNoMessage(fields)) return 'the response lists no message';
+  if (text === '' || isSuccess(text)) return null;
+  const isExplicit = EXPLICIT_STATUSES.includes(status);
+  if (isExplicit && ACCEPTED_TEXT.test(text)) return null;
+  const outcomes = listOutcomes(fields);
+  const isExplicitJson = isExplicit && /^[{[]/.test(text);
+  const isConfirmed =
+    (isExplicitJson || outcomes.length > 0) &&
+    outcomes.every((outcome) => isConfirmation(outcome, { fields, isExplicit }));
+  return isConfirmed ? null : 'the response is not recognised';
+}
+
+function listsNoMessage(fields: JsonFields): boolean {
+  return fields.some(
+    ([name, value]) => MESSAGE_LIST.test(name) && Array.isArray(value) && value.length === 0,
+  );
+}
+
+/** Infobip's `status` is an object, whose `groupName` holds the outcome. */
+function listOutcomes(fields: JsonFields): Outcome[] {
+  return fields
     .filter(([name]) => OUTCOME_FIELD.test(name) || PROVIDER_FIELDS.includes(name))
     .filter(([, value]) => !(value instanceof Object && 'groupName' in value))
     .map(([name, value]) => ({
       name,
       value: String(value instanceof Object && 'type' in value ? value.type : value),
     }));
-  const isEmptyList = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
-  if (fields.some(([name, value]) => MESSAGE_LIST.test(name) && isEmptyList(value)))
-    return 'the response lists no message';
-  if (text === '' || isSuccess(text)) return null;
-  const isExplicit = EXPLICIT_STATUSES.includes(status);
-  if (isExplicit && ACCEPTED_TEXT.test(text)) return null;
-  const hasField = (fieldName: string): boolean => fields.some(([name]) => name === fieldName);
-  // One provider's code for success may be a failure elsewhere.
-  const isConfirmation = ({ name, value }: { name: string; value: string }): boolean => {
-    if (hasField('message-count')) return value === '0'; // Vonage
-    if (name === 'groupName') return value === 'PENDING' || value === 'DELIVERED'; // Infobip
-    if (name === 'success' && value === '100') return hasField('total_price'); // seven.io
-    return isSuccess(value) || (isExplicit && IN_PROGRESS.test(value));
-  };
-  const isConfirmed =
-    ((isExplicit && /^[{[]/.test(text)) || outcomes.length > 0) && outcomes.every(isConfirmation);
-  return isConfirmed ? null : 'the response is not recognised';
+}
+
+/** One provider's code for success may be a failure elsewhere, so the other fields must identify the provider. */
+function isConfirmation(
+  { name, value }: Outcome,
+  { fields, isExplicit }: { readonly fields: JsonFields; readonly isExplicit: boolean },
+): boolean {
+  const hasField = (wanted: string): boolean => fields.some(([fieldName]) => fieldName === wanted);
+  if (hasField('message-count')) return value === '0'; // Vonage
+  if (name === 'groupName') return value === 'PENDING' || value === 'DELIVERED'; // Infobip
+  if (name === 'success' && value === '100') return hasField('total_price'); // seven.io
+  return isSuccess(value) || (isExplicit && IN_PROGRESS.test(value));
 }

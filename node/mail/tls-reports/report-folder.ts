@@ -55,7 +55,7 @@ function listSurplus(names: readonly string[]): string[] {
 export function listTlsReports(layout: Layout, sinceMs: number): StoredReport[] {
   const folder = receivedFolder(layout);
   const since = formatDay(sinceMs);
-  let names: string[] = [];
+  let names: string[];
   try {
     names = readdirSync(folder).filter((name) => name >= since);
   } catch {
@@ -66,7 +66,7 @@ export function listTlsReports(layout: Layout, sinceMs: number): StoredReport[] 
       const report = JSON.parse(readFileSync(join(folder, name), 'utf8')) as StoredReport;
       return formatDay(Math.min(report.toMs, report.receivedAtMs)) >= since ? [report] : [];
     } catch {
-      return [];
+      return []; // The file is damaged, or has just been deleted.
     }
   });
 }

@@ -34,18 +34,7 @@ export function serveJobs<Job, Report, Port = unknown>(
       const { job, input } = message;
       run(input as Job).then(
         (report) => post({ done: job, report }),
-        (error: Error & { code?: string }) => {
-          const reason = waitReason(error);
-          const fault = classifyFault(error.code);
-          if (fault === 'message') post({ failed: job, reason });
-          else
-            post({
-              deferred: job,
-              reason,
-              isUncertain: fault === 'uncertain',
-              subcode: errorSubcode(error),
-            });
-        },
+        (error: Error) => post(toFailureMessage(job, error)),
       );
       return;
     }
@@ -57,4 +46,12 @@ export function serveJobs<Job, Report, Port = unknown>(
       pendingCall?.reject(Object.assign(new Error(text), { code, subcode }));
     }
   }
+}
+
+/** A fault of the message fails its job. Any other fault defers it. */
+function toFailureMessage(job: number, error: Error & { code?: string }): FromWorker {
+  const reason = waitReason(error);
+  const fault = classifyFault(error.code);
+  if (fault === 'message') return { failed: job, reason };
+  return { deferred: job, reason, isUncertain: fault === 'uncertain', subcode: errorSubcode(error) };
 }

@@ -6,7 +6,9 @@
  * The others take either kind when they are idle.
  */
 
+/** In a fast worker, this many small messages count as one large one. */
 const SMALL_PER_LARGE = 4;
+/** A worker counts as fast for this long after a fast job. */
 const RECENT_MS = 200;
 
 /** A job is counted as soon as it is assigned, slightly before it starts. */
@@ -46,7 +48,8 @@ export function chooseWorker(
     for (const index of indices) {
       const worker = workers[index];
       const load = worker ? (worker.large + worker.small) / (isFast(worker) ? SMALL_PER_LARGE : 1) : 0;
-      if (worker && (load === 0 || (isSmall && isFast(worker) && load < perWorkerMax))) return index;
+      const canJoinBatch = isSmall && isFast(worker) && load < perWorkerMax;
+      if (worker && (load === 0 || canJoinBatch)) return index;
       if (load < lowestLoad) {
         best = index;
         lowestLoad = load;

@@ -30,11 +30,12 @@ export function withBounceOptions(
   outgoing: OutgoingMail,
 ): QueueHeader {
   const failedChecks = findSenderForgery(message.authResults);
-  if (failedChecks === null && isUnverified(message)) return { ...header, unverifiedSender: true };
-  if (failedChecks === null)
-    return canReturnContent(message, outgoing) ? { ...header, returnsContent: true } : header;
-  const envelope = { ...header.envelope, recipients: header.envelope.recipients.map(withoutNotices) };
-  return { ...header, envelope, forgedSender: failedChecks };
+  if (failedChecks !== null) {
+    const envelope = { ...header.envelope, recipients: header.envelope.recipients.map(withoutNotices) };
+    return { ...header, envelope, forgedSender: failedChecks };
+  }
+  if (isUnverified(message)) return { ...header, unverifiedSender: true };
+  return canReturnContent(message, outgoing) ? { ...header, returnsContent: true } : header;
 }
 
 const isUnverified = ({ facts, header, authResults }: ProtectedMail): boolean =>
@@ -54,12 +55,8 @@ function withoutNotices(recipient: EnvelopeRecipient): EnvelopeRecipient {
 function canReturnContent(message: ProtectedMail, { copy, originalRecipients }: OutgoingMail): boolean {
   const { envelope, session } = message.header;
   if (envelope.dsn.ret !== 'FULL' || envelope.requireTls || findBrowserOrigin(session) !== null) return false;
-  if (
-    message.facts.zone !== 'inside' ||
-    message.facts.author === null ||
-    !originalRecipients.includes(copy.deliverTo)
-  )
-    return false;
+  const isFromOurUser = message.facts.zone === 'inside' && message.facts.author !== null;
+  if (!isFromOurUser || !originalRecipients.includes(copy.deliverTo)) return false;
   const wasDecrypted = [...message.versions.values()].some(({ isUnwrapped }) => isUnwrapped);
   const isProtected = message.plans.some(
     ({ copies, end }) =>

@@ -57,14 +57,12 @@ function lacksIntegrityProtection(layers: readonly LayerReport[]): boolean {
       layer.kind === 'encrypted' && layer.outcome === 'opened' && !layer.authenticated && !layer.signedInside,
   );
   if (lastUnauthenticated < 0) return false;
-  return !layers
-    .slice(lastUnauthenticated + 1)
-    .some(
-      (layer) =>
-        (layer.kind === 'signed' && layer.outcome !== 'not-verified' && layer.whole) ||
-        (layer.kind === 'encrypted' &&
-          layer.outcome === 'opened' &&
-          layer.authenticated &&
-          layer.whole !== false),
-    );
+  return !layers.slice(lastUnauthenticated + 1).some(provesIntegrity);
+}
+
+function provesIntegrity(layer: LayerReport): boolean {
+  if (layer.kind === 'signed') return layer.outcome !== 'not-verified' && layer.whole;
+  return (
+    layer.kind === 'encrypted' && layer.outcome === 'opened' && layer.authenticated && layer.whole !== false
+  );
 }

@@ -10,6 +10,7 @@ import { createLoopMark } from '#domain/mail/cloud/loop-mark.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 
+const LINE_END = '\r\n';
 const HEADER_END = '\r\n\r\n';
 
 export async function addLoopMarks(
@@ -39,7 +40,7 @@ async function withLoopMarks(
     ),
   );
   if (destinations.size === 0) return copy;
-  const { header, pieces: chunks } = peekHeader(copy.chunks);
+  const { header, chunks } = peekHeader(copy.chunks);
   const marks: Record<string, string> = {};
   if (header !== null) {
     for (const destination of destinations) {
@@ -52,7 +53,7 @@ async function withLoopMarks(
 }
 
 /** Reads the header from a lazily generated message, and returns it with an iterable over the whole message. */
-function peekHeader(chunks: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
+function peekHeader(chunks: Iterable<Uint8Array>): { header: Header | null; chunks: Iterable<Uint8Array> } {
   const rest = chunks[Symbol.iterator]();
   let head = Buffer.alloc(0);
   while (head.length < HEADER_BYTES_MAX && !head.includes(HEADER_END)) {
@@ -62,7 +63,7 @@ function peekHeader(chunks: Iterable<Uint8Array>): { header: Header | null; piec
   }
   const end = head.indexOf(HEADER_END);
   return {
-    header: end < 0 ? null : parseHeader(head.subarray(0, end + 2), 0),
-    pieces: prependChunks([head], rest),
+    header: end < 0 ? null : parseHeader(head.subarray(0, end + LINE_END.length), 0),
+    chunks: prependChunks([head], rest),
   };
 }

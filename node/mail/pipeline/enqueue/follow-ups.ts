@@ -37,10 +37,11 @@ const withFollowUp = (entry: OutgoingCopy, followUp: OutgoingCopy): OutgoingCopy
 function bufferIfSmall(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
   const chunks = copy.chunks[Symbol.iterator]();
   const buffered: Uint8Array[] = [];
-  for (let bytes = 0; bytes <= FOLLOW_UP_BYTES_MAX; ) {
+  let bytes = 0;
+  while (bytes <= FOLLOW_UP_BYTES_MAX) {
     const next = chunks.next();
     if (next.done) return { isSmall: true, copy: { ...copy, chunks: buffered } };
-    buffered.push(Uint8Array.prototype.slice.call(next.value));
+    buffered.push(Uint8Array.prototype.slice.call(next.value)); // A copy, which Buffer's own `slice` does not make.
     bytes += next.value.length;
   }
   return { isSmall: false, copy: { ...copy, chunks: prependChunks(buffered, chunks) } };

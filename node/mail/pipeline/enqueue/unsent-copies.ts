@@ -35,16 +35,22 @@ export function unsentCopies(
   for (const copy of copies) {
     const { followedBy, ...withoutFollowUps } = copy;
     const unsentFollowUps = (followedBy ?? []).filter((followUp) => !isSent(followUp));
-    const remaining =
-      unsentFollowUps.length > 0 ? { ...withoutFollowUps, followedBy: unsentFollowUps } : withoutFollowUps;
-    if (isSent(copy))
-      for (const followUp of unsentFollowUps) {
-        const { proof, ...withoutProof } = followUp.header;
-        const announcesBouncedCopy = proof?.mailbox && bouncedIds.has(copy.header.queueId);
-        const header = announcesBouncedCopy ? withoutProof : followUp.header;
-        unsent.set(header.queueId, { ...followUp, header: { ...header, createdAtMs: Date.now() } });
-      }
-    else unsent.set(copy.header.queueId, remaining);
+    if (isSent(copy)) {
+      const wasBounced = bouncedIds.has(copy.header.queueId);
+      for (const followUp of unsentFollowUps)
+        unsent.set(followUp.header.queueId, toOwnEntry(followUp, { wasBounced }));
+    } else {
+      const remaining =
+        unsentFollowUps.length > 0 ? { ...withoutFollowUps, followedBy: unsentFollowUps } : withoutFollowUps;
+      unsent.set(copy.header.queueId, remaining);
+    }
   }
   return [...unsent.values()];
+}
+
+/** If the copy that it followed was bounced, a follow-up must not cause a proof that the mailbox has that copy. */
+function toOwnEntry(followUp: OutgoingCopy, { wasBounced }: { readonly wasBounced: boolean }): OutgoingCopy {
+  const { proof, ...withoutProof } = followUp.header;
+  const header = proof?.mailbox && wasBounced ? withoutProof : followUp.header;
+  return { ...followUp, header: { ...header, createdAtMs: Date.now() } };
 }

@@ -8,7 +8,7 @@ import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { wordsInBraces } from '#domain/formats/mime/subject.ts';
 import type { DecryptedMail } from '#domain/mail/stages.ts';
 import { parsePdfCommands } from '#domain/partners/pdf/subject-commands.ts';
-import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 
@@ -50,15 +50,15 @@ export function bounceRejectedReset(
   if (addressee !== null && !account?.belongsToOtherOrganisation && !account?.resetNeedsApproval)
     return plans;
   const failure = addressee === null ? 'reset-ambiguous' : 'reset-not-allowed';
+  const isAffected = (recipient: string, { protection, linksFiles, deliverTo, protectFor }: Copy) => {
+    const isTarget =
+      addressee === null || [recipient, protectFor ?? deliverTo].map(addressKey).includes(addressee);
+    const affectsWebmail = resetsWebmail && (protection.encrypt === 'webmail' || linksFiles);
+    const affectsPdf = resetsPdf && addressee === null && protection.encrypt === 'pdf';
+    return isTarget && (affectsWebmail || affectsPdf);
+  };
   return plans.map((plan) => {
-    const isAffected = plan.copies.some(({ protection: { encrypt }, linksFiles, deliverTo, protectFor }) => {
-      const isTarget =
-        addressee === null || [plan.recipient, protectFor ?? deliverTo].map(addressKey).includes(addressee);
-      const affectsWebmail = resetsWebmail && (encrypt === 'webmail' || linksFiles);
-      const affectsPdf = resetsPdf && addressee === null && encrypt === 'pdf';
-      return isTarget && (affectsWebmail || affectsPdf);
-    });
-    if (!isAffected) return plan;
+    if (!plan.copies.some((copy) => isAffected(plan.recipient, copy))) return plan;
     const end = { kind: 'back-to-sender', failure, text: '' } as const;
     return { ...plan, copies: [], end, reasons: [...plan.reasons, reason(`failure.${failure}`)] };
   });

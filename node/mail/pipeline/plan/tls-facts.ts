@@ -11,14 +11,16 @@ import { type MaybeDecrypted, planMessage } from './decide.ts';
 
 type Context = Pick<PolicyContext<{ readonly ruleSet: CompiledRuleSet }>, 'facts' | 'getPolicy'>;
 
-/** `progressEntries` is what the previous owner of an adopted message has reported. */
+interface TlsSources {
+  readonly callMain: CallMain;
+  /** What the previous owner of an adopted message has reported. */
+  readonly progressEntries?: ReadonlySet<string>;
+}
+
 export async function withTlsFacts<Mail extends MaybeDecrypted>(
   classified: Mail,
   { facts: { cloud }, getPolicy }: Context,
-  {
-    callMain,
-    progressEntries,
-  }: { readonly callMain: CallMain; readonly progressEntries?: ReadonlySet<string> },
+  { callMain, progressEntries }: TlsSources,
 ): Promise<Mail> {
   const { envelope, tlsFailure, tlsRetries } = classified.header;
   const addresses = envelope.recipients.map(({ address }) => address);
@@ -31,7 +33,29 @@ export async function withTlsFacts<Mail extends MaybeDecrypted>(
     : withFacts(classified, bound, () => ({ wasBoundToTls: true }));
   const getRuleSet = (address: string): CompiledRuleSet => getPolicy(address).ruleSet;
   if (!addresses.some((address) => usesTls(getRuleSet(address).source))) return message;
-  // A trial run shows which recipients need a lookup: the probe records each address whose TLS level a rule reads.
+  const needed = findNeededLookups(message, addresses, getRuleSet);
+  const responses = new Map(
+    await Promise.all(
+      needed.map(async (address) => {
+        const isCloudRouted = cloud !== undefined && findCloudDestination(address, cloud) !== null;
+        return [address, await callMain('tlsMethod', { address, isCloudRouted })] as const;
+      }),
+    ),
+  );
+  return withFacts(message, needed, (address, { failedLookups = [] }) => {
+    const { error, ...tls } = responses.get(address)!;
+    if (error === undefined) return { tls };
+    const failed = { failure: 'tls-lookup-failed', methods: [], why: error, isKeyKnown: true } as const;
+    return { tls, failedLookups: [...failedLookups, failed] };
+  });
+}
+
+/** Plans the message as a trial, with a probe that records each address whose TLS level a rule reads. */
+function findNeededLookups(
+  message: MaybeDecrypted,
+  addresses: readonly string[],
+  getRuleSet: (address: string) => CompiledRuleSet,
+): string[] {
   const needed = new Set<string>();
   const createProbe = (address: string): TlsFacts => ({
     cause: '',
@@ -40,24 +64,9 @@ export async function withTlsFacts<Mail extends MaybeDecrypted>(
       return null;
     },
   });
-  planMessage(
-    withFacts(message, addresses, (address) => ({ tls: createProbe(address) })),
-    getRuleSet,
-  );
-  const responses = new Map(
-    await Promise.all(
-      [...needed].map(async (address) => {
-        const isCloudRouted = cloud !== undefined && findCloudDestination(address, cloud) !== null;
-        return [address, await callMain('tlsMethod', { address, isCloudRouted })] as const;
-      }),
-    ),
-  );
-  return withFacts(message, [...needed], (address, { failedLookups = [] }) => {
-    const { error, ...tls } = responses.get(address)!;
-    if (error === undefined) return { tls };
-    const failed = { failure: 'tls-lookup-failed', methods: [], why: error, isKeyKnown: true } as const;
-    return { tls, failedLookups: [...failedLookups, failed] };
-  });
+  const probed = withFacts(message, addresses, (address) => ({ tls: createProbe(address) }));
+  planMessage(probed, getRuleSet);
+  return [...needed];
 }
 
 function withFacts<Mail extends MaybeDecrypted>(

@@ -33,15 +33,8 @@ export function withStatusInBody(
   version: MessageVersion,
   { position, language, customText, isFromOutside, scratch }: BodyStatus,
 ): MessageVersion {
-  const reparse = (chunks: Iterable<Uint8Array>): MessageVersion =>
-    withContent(version, parseContentChunks(chunks, scratch));
   const phrases = noticePhrases(customText ? [customText.text] : []);
-  let clean = version;
-  for (let round = 0; isFromOutside && round < ROUNDS_MAX; round += 1) {
-    const chunks = removeForgedNotice(clean.octets, clean.entity, phrases);
-    if (chunks === null) break;
-    clean = reparse(chunks);
-  }
+  const clean = isFromOutside ? withoutForgedNotices(version, phrases, scratch) : version;
   const status = formatStatusReport(
     clean.verdict,
     clean.entity.header,
@@ -51,10 +44,24 @@ export function withStatusInBody(
   if (status === '') return clean;
   const notice = { text: bodyNotice(status, language, customText) };
   const chunks = withBodyNotice(clean.octets, clean.entity, notice, position);
-  if (chunks !== null) return reparse(chunks);
+  if (chunks !== null) return withContent(version, parseContentChunks(chunks, scratch));
   const needsWarning =
     hasInvalidSignature(clean.verdict) && detectProtection(clean.octets, clean.entity) === null;
   return needsWarning ? withNoticeFile(clean, notice.text) : clean;
+}
+
+function withoutForgedNotices(
+  version: MessageVersion,
+  phrases: readonly string[],
+  scratch: string,
+): MessageVersion {
+  let clean = version;
+  for (let round = 0; round < ROUNDS_MAX; round += 1) {
+    const chunks = removeForgedNotice(clean.octets, clean.entity, phrases);
+    if (chunks === null) break;
+    clean = withContent(version, parseContentChunks(chunks, scratch));
+  }
+  return clean;
 }
 
 /** Adds a notice to the body about content that was lost in a conversion. */

@@ -8,6 +8,7 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import { joinOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { messageFields } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { contentFieldsWithoutHp } from '#domain/mail/headers/header-restoration.ts';
 import type { MessageVersion } from '#domain/mail/stages.ts';
 import { hasForgedTag } from '#domain/mail/status/forged-status.ts';
@@ -17,21 +18,26 @@ import { parseContent, withContent } from '#node/mail/pipeline/content/content.t
 import { unwrapSignedContent } from '#node/mail/pipeline/decrypt/clear-signed-header.ts';
 import { withSignedOriginals } from '#node/mail/pipeline/decrypt/payload.ts';
 
+const ENCRYPTED_TYPE = /^(?:multipart\/encrypted|application\/(?:x-)?pkcs7-mime)$/;
+
 /** Removes the signature, and attaches the original, if it would hide a warning or show a forged tag. */
 export function withVisibleStatus(version: MessageVersion, verify: Copy['verify']): MessageVersion {
-  const { octets, entity, verdict } = version;
+  const { entity, verdict } = version;
   const content = unwrapSignedContent(entity);
   if (content === entity || verdict.signature === 'none') return version;
   if (!(verify?.tagSubject || verify?.inBody)) return version;
   // Wrapping ciphertext in a multipart would keep the recipient's own client from decrypting it.
-  if (/^(?:multipart\/encrypted|application\/(?:x-)?pkcs7-mime)$/.test(content.contentType.value))
-    return version;
+  if (ENCRYPTED_TYPE.test(content.contentType.value)) return version;
   const wrapped = content.contentType.value.startsWith('message/') ? content.children[0] : undefined;
   const showsTag = verify.tagSubject && firstValue((wrapped ?? content).header, 'subject') === null;
   const hidesWarning = !showsTag && hasInvalidSignature(verdict);
   // A trusted partner's reply may quote a tag from their own gateway.
   const showsForgery = verdict.signature === 'not-verified' && hasForgedTag(content.header);
-  if (!hidesWarning && !showsForgery) return version;
+  return hidesWarning || showsForgery ? replaceWithSignedContent(version, content) : version;
+}
+
+function replaceWithSignedContent(version: MessageVersion, content: MimeEntity): MessageVersion {
+  const { octets, entity } = version;
   const header = Buffer.concat([
     messageFields(entity),
     ...contentFieldsWithoutHp(content),

@@ -27,7 +27,9 @@ export function retryUntilOffline<Request, Response extends PdfPasswordResponse 
         ledger.offline.status(),
       ]);
       if (active) return handle(request);
-      if ((untilMs ?? 0) <= nowMs() || (writeBlocker !== null && writeBlocker !== 'no-quorum')) break;
+      const mayGoOffline = (untilMs ?? 0) > nowMs();
+      const hasOtherBlocker = writeBlocker !== null && writeBlocker !== 'no-quorum';
+      if (!mayGoOffline || hasOtherBlocker) break;
       await sleep(RETRY_MS);
       response = await handle(request);
     }

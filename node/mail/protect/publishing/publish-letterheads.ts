@@ -9,6 +9,8 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 const POLL_MS = 1000;
 
+type Templates = LetterheadFile['templates'];
+
 interface Ports {
   readonly layout: Pick<Layout, 'queueLetterheads' | 'queuePublicKey'>;
   readonly models: Pick<ReadModels, 'users' | 'pdf' | 'revision'>;
@@ -16,33 +18,32 @@ interface Ports {
 
 export function letterheadsJob({ layout, models }: Ports): Job {
   let checkedRevision: bigint | null = null;
-  let published: LetterheadFile['templates'] | null = null;
+  let published: Templates | null = null;
 
   function run(): void {
-    const { revision, users, pdf } = models;
+    const { revision } = models;
     if (revision === checkedRevision || !existsSync(layout.queuePublicKey)) return; // `send` creates the folder.
-    const groups = Map.groupBy(users.domains(), ({ domain, organisation }) =>
-      pdf.getTemplate(domain, organisation),
-    );
-    const templates = [...groups].map(([template, rows]) => ({
-      template,
-      domains: rows.map(({ domain }) => domain),
-    }));
-    const isCurrent =
-      published?.length === templates.length &&
-      published.every(
-        ({ template, domains }, i) =>
-          template === templates[i]?.template && domains.join() === templates[i].domains.join(),
-      );
-    if (!isCurrent)
-      replaceFile(
-        layout.queueLetterheads,
-        JSON.stringify({ v: 1, templates } satisfies LetterheadFile),
-        FILE_MODE,
-      );
+    const templates = groupDomainsByTemplate(models);
+    if (published === null || !areSame(published, templates)) {
+      const file: LetterheadFile = { v: 1, templates };
+      replaceFile(layout.queueLetterheads, JSON.stringify(file), FILE_MODE);
+    }
     published = templates;
     checkedRevision = revision;
   }
 
   return { name: 'publish letterheads', intervalMs: POLL_MS, run: async () => run(), runAtStart: true };
 }
+
+function groupDomainsByTemplate({ users, pdf }: Ports['models']): Templates {
+  const groups = Map.groupBy(users.domains(), ({ domain, organisation }) =>
+    pdf.getTemplate(domain, organisation),
+  );
+  return [...groups].map(([template, rows]) => ({ template, domains: rows.map(({ domain }) => domain) }));
+}
+
+const areSame = (a: Templates, b: Templates): boolean =>
+  a.length === b.length &&
+  a.every(
+    ({ template, domains }, i) => template === b[i]?.template && domains.join() === b[i].domains.join(),
+  );

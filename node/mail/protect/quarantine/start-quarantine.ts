@@ -57,5 +57,9 @@ export async function startQuarantine(ports: Ports): Promise<RunningProcess> {
       applyRequest: (holdId, request) => applyReleaseRequest(layout, keys, holdId, request),
     }),
   ]);
-  return { stop: async () => void (await Promise.all([jobs.stop(), server.close()])) };
+  return {
+    async stop() {
+      await Promise.all([jobs.stop(), server.close()]);
+    },
+  };
 }

@@ -18,22 +18,11 @@ import { openVisitorToken, sealVisitorToken } from './visitor-tokens.ts';
 
 const PERMIT_TTL_MS = 30 * DAY_MS; // The message may have to outlast an outage of all gateways.
 
-export async function verifyVisitorPass(
-  ports: ContactPorts,
-  pass: VisitorCredential,
-): Promise<ResultOf<typeof VERIFY_VISITOR_PASS>> {
-  const { models, nowMs } = ports;
-  const { contact, users } = models;
-  if ('link' in pass) {
-    const link = contact.links.get(deriveUploadId(pass.link));
-    if (!link) return { kind: 'closed', ...UNKNOWN_ACCOUNT };
-    if (users.findDomain(link.owner) === null) return { kind: 'closed' };
-    const { issuedTo: from, owner: to, expiresAt: expiresAtMs } = link;
-    const isOpen = contact.settings.uploadLinks && uploadLinkState(link, nowMs()) === 'active';
-    return isOpen
-      ? { kind: 'open', from, to, name: findSenderName(models, to), expiresAtMs }
-      : { kind: 'closed', domain: getDomain(to) };
-  }
+type PassVerdict = ResultOf<typeof VERIFY_VISITOR_PASS>;
+
+export async function verifyVisitorPass(ports: ContactPorts, pass: VisitorCredential): Promise<PassVerdict> {
+  if ('link' in pass) return verifyUploadLink(ports, pass.link);
+  const { contact, users } = ports.models;
   const ticket = await openVisitorToken(ports, 'ticket', pass.ticket);
   const mailbox = contact.settings.mailboxes.find(({ address }) => address === ticket?.to);
   if (!ticket || !mailbox || users.findDomain(ticket.to) === null) return { kind: 'closed' };
@@ -44,6 +33,18 @@ export async function verifyVisitorPass(
     name: mailbox.label,
     expiresAtMs: ticket.expiresAtMs,
   };
+}
+
+function verifyUploadLink({ models, nowMs }: ContactPorts, token: string): PassVerdict {
+  const { contact, users } = models;
+  const link = contact.links.get(deriveUploadId(token));
+  if (!link) return { kind: 'closed', ...UNKNOWN_ACCOUNT };
+  if (users.findDomain(link.owner) === null) return { kind: 'closed' };
+  const { issuedTo: from, owner: to, expiresAt: expiresAtMs } = link;
+  const isOpen = contact.settings.uploadLinks && uploadLinkState(link, nowMs()) === 'active';
+  return isOpen
+    ? { kind: 'open', from, to, name: findSenderName(models, to), expiresAtMs }
+    : { kind: 'closed', domain: getDomain(to) };
 }
 
 type Admit = typeof ADMIT_MESSAGE;

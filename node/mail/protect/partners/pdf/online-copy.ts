@@ -34,11 +34,12 @@ export async function planOnlineCopy(
   const expiresWithReplyLink = hasButton && getPortalUrl(models, sender) !== null;
   const methods = filesSignIn ?? signIn;
   const { status, invitedUntil } = getCurrentAccountForSender(models, recipient, sender);
-  // An invitation's password is in an email. Without a code, an account would only mean a second password.
-  const hasAccountCopy =
-    !(status === 'open' && invitedUntil !== null) &&
-    (methods.some((method) => method !== 'password') ||
-      (status === 'open' && (singleSignIn || filesSignIn !== undefined)));
+  // An invitation's password is in an email.
+  const isInvited = status === 'open' && invitedUntil !== null;
+  // Without a code, an account would only mean a second password.
+  const allowsCode = methods.some((method) => method !== 'password');
+  const usesOpenAccount = status === 'open' && (singleSignIn || filesSignIn !== undefined);
+  const hasAccountCopy = !isInvited && (allowsCode || usesOpenAccount);
   return {
     servers,
     url,

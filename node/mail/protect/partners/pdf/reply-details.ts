@@ -10,14 +10,11 @@ const NAME_BYTES_MAX = 80;
 /** Two quotes and a comma in JSON. */
 const ADDRESS_OVERHEAD_BYTES = 3;
 
+type ReplyRequest = Pick<PdfPasswordRequest, 'sender' | 'recipient' | 'addresses' | 'signIn'>;
+
 export function buildReplyDetails(
   { users }: Pick<ReadModels, 'users'>,
-  {
-    sender,
-    recipient,
-    addresses,
-    signIn,
-  }: Pick<PdfPasswordRequest, 'sender' | 'recipient' | 'addresses' | 'signIn'>,
+  { sender, recipient, addresses, signIn }: ReplyRequest,
   password: number,
 ): LinkDetails {
   const seen = new Set([addressKey(recipient)]);
