@@ -12,6 +12,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { createPublicApp } from '../page-kit/app.ts';
+import { createCaCache } from './ca-cache.ts';
 import type { KeySource } from './lookup/rate-limit.ts';
 import { sendNotFound, sendText } from './responses.ts';
 import { type ChallengeLookup, serveChallenges } from './serve-challenges.ts';
@@ -19,12 +20,7 @@ import { serveDomainKey } from './serve-domain-key.ts';
 import { serveHkp } from './serve-hkp.ts';
 import { type OcspSource, serveOcsp } from './serve-ocsp.ts';
 import { servePage } from './serve-page.ts';
-import {
-  createCaCache,
-  findPublication,
-  type PublicationFinder,
-  servePublications,
-} from './serve-publications.ts';
+import { findPublication, type PublicationFinder, servePublications } from './serve-publications.ts';
 import { serveWkd } from './serve-wkd.ts';
 
 const BODY_BYTES_MAX = 64 * 1024; // Ample for a search form or an OCSP request.

@@ -6,9 +6,10 @@ import { type PageContext, page, tokenField } from '#node/partners/page-kit/fram
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import type { Folder, ListedMessage } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { isShownAsUnread } from '#node/partners/webmail/store/mailbox-rows.ts';
-import { dayHtml, formatRelativeDay, webmailTexts } from '../mailbox/texts.ts';
+import { webmailTexts } from '../mailbox/texts.ts';
 import { PAPERCLIP_ICON } from './icons.ts';
 import { accountNav, newMessageButton } from './navigation.ts';
+import { dayHtml, formatRelativeDay } from './relative-day.ts';
 import { type LockedEntry, lockedNotes } from './sign-in-pages.ts';
 
 /** The expiry date is shown once it is this close. */

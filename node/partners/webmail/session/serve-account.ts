@@ -4,7 +4,8 @@ import type { FastifyInstance } from 'fastify';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import { accountPage, deleteAccountPage, deletedPage } from '#node/partners/webmail/pages/account-pages.ts';
 import { readVerifiedForm, type Session } from './session.ts';
-import { openSignIn, parseUserAgent } from './sign-in-details.ts';
+import { openSignIn } from './sign-in-details.ts';
+import { parseUserAgent } from './user-agent.ts';
 
 const SESSION_ID = /^[0-9a-f]{16}$/;
 

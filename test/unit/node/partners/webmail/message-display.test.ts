@@ -5,8 +5,8 @@ import { parseTextLines } from '#domain/kernel/text/text-lines.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { fileHeaders } from '#node/partners/webmail/mailbox/file-headers.ts';
 import { createMessageFilter } from '#node/partners/webmail/mailbox/search.ts';
-import { formatRelativeDay } from '#node/partners/webmail/mailbox/texts.ts';
 import { textHtml } from '#node/partners/webmail/pages/message-body.ts';
+import { formatRelativeDay } from '#node/partners/webmail/pages/relative-day.ts';
 
 const header: MessageHeader = {
   v: 1,
