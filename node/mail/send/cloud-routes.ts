@@ -20,7 +20,8 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queue/cloud-file.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { createSealedFileReader, type OpenBox } from './queue/queue-key.ts';
+import type { OpenBox } from './queue/queue-key.ts';
+import { createSealedFileReader } from './queue/sealed-file-reader.ts';
 import { type DeferredMessage, parseQueuedState } from './queue/state-journal.ts';
 import type { TestedRoute } from './route-test.ts';
 

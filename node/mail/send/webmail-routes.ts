@@ -8,7 +8,8 @@ import type { DestinationSpec, Router } from '#node/mail/routing/mailer-table.ts
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
-import { createSealedFileReader, type OpenBox } from './queue/queue-key.ts';
+import type { OpenBox } from './queue/queue-key.ts';
+import { createSealedFileReader } from './queue/sealed-file-reader.ts';
 
 const POLL_MS = 250;
 const KEY_PREFIX = 'webmail/';

@@ -3,7 +3,7 @@
  * A box is a queue file's key, encrypted to the queue's public key.
  */
 
-import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
@@ -14,7 +14,6 @@ import {
   newBoxKey,
   openWithPrivateKey,
 } from '#node/storage/spool/sealed-box.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 
 /** Decrypts a message's key from its box. Rejects if the box was sealed to another key. */
 export type OpenBox = (sealedKey: Uint8Array) => Promise<Uint8Array>;
@@ -31,21 +30,4 @@ export function openQueueKey(layout: Layout): OpenBox {
     replaceFile(layout.queuePublicKey, publicKey, WORLD_READABLE_MODE, { sync: 'O_SYNC' });
   }
   return async (sealedKey) => openWithPrivateKey(privateKey, sealedKey);
-}
-
-/** Returns a function that reads the header of a sealed file each time the file has changed. It resolves to null if the file is missing. */
-export function createSealedFileReader<T>(
-  path: string,
-  openBox: OpenBox,
-): () => Promise<T | null | 'unchanged'> {
-  let version = '';
-  return async () => {
-    const stat = statSync(path, { throwIfNoEntry: false });
-    const current = stat ? `${stat.ino} ${stat.mtimeMs} ${stat.size}` : '';
-    if (current === version) return 'unchanged';
-    const file = stat && (await openSealedFile<T>(path, openBox));
-    file?.close();
-    version = current;
-    return file?.header ?? null;
-  };
 }
