@@ -15,7 +15,7 @@ import type { PipelineSettings, RenderPdf } from '#node/mail/pipeline/contracts/
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { createJobRouter } from '#node/mail/pipeline/jobs/route-job.ts';
 import { decryptArchived } from '#node/mail/pipeline/later/archived-message.ts';
-import { readOutline } from '#node/mail/pipeline/parse/parse.ts';
+import { readOutline } from '#node/mail/protect/quarantine/read-outline.ts';
 import { serveJobs } from '#node/mail/workers/worker-jobs.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';

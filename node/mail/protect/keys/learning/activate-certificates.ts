@@ -19,8 +19,8 @@ import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { CopiedCertificates } from './copied-certificates.ts';
 import { type ImportPathPorts, importPath } from './import-path.ts';
+import { importReason } from './import-reason.ts';
 import { type CapabilityLearner, toStoredCapabilities } from './learn-capabilities.ts';
-import { importReason } from './pending-keys.ts';
 
 const POLL_MS = 1000;
 const CHECKS_PER_TICK = 20; // Each verifies a few signatures on the main thread.

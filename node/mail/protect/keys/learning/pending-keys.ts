@@ -3,12 +3,9 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
-import type { MessageRef } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { catchUp } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-
-const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones are shorter than 100.
 
 const IMPORT_WAIT_MS = 5_000; // Validating a new certificate contacts its CA, and the message must not wait long for that.
 
@@ -49,13 +46,4 @@ export function createStoredKeyCheck({ models, feed, ledger, pendingImports }: S
     }
     return ids.every(isStored);
   };
-}
-
-/** The audit reason for an imported certificate or key: the spool id and Message-ID of its message. */
-export function importReason(
-  { spoolId, messageId }: MessageRef,
-  source: 'with the signed message' | 'with the message' | 'attached to the message',
-): string {
-  const id = (messageId ?? '').replace(/[^\x21-\x7e]/g, '').slice(0, MESSAGE_ID_CHARACTERS_MAX);
-  return `came ${source} ${spoolId}${id === '' ? '' : `, Message-ID ${id}`}`;
 }

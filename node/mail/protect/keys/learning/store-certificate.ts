@@ -13,7 +13,8 @@ import type { MailContext } from '#node/mail/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { type ImportPathPorts, importPath } from './import-path.ts';
-import { importReason, type PendingKeys, signerKey } from './pending-keys.ts';
+import { importReason } from './import-reason.ts';
+import { type PendingKeys, signerKey } from './pending-keys.ts';
 
 export type AnnouncementHandler = (announcement: SignerAnnouncement) => void;
 

@@ -12,7 +12,8 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { nodeMeta } from '#node/storage/ledger/execute.ts';
 import type { Outbox } from '#node/storage/pending/outbox.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
-import { importReason, type PendingKeys } from './pending-keys.ts';
+import { importReason } from './import-reason.ts';
+import type { PendingKeys } from './pending-keys.ts';
 
 /** Anyone can generate keys and sign with them, so the number of keys awaiting review is limited. */
 const UNREVIEWED_MAX = 500;

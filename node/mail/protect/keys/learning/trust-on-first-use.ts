@@ -30,7 +30,7 @@ import {
   toOpenPgpCandidate,
   toSmimeCandidate,
 } from './first-use-candidate.ts';
-import { importReason } from './pending-keys.ts';
+import { importReason } from './import-reason.ts';
 
 /** Anyone with a domain can create addresses and keys, so each gateway limits what it records in a day. */
 export const PER_DOMAIN_MAX = 200;
