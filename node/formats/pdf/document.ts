@@ -5,7 +5,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { memoised } from '#domain/kernel/memoised.ts';
-import { isTransposed, type PdfImage } from './image/image.ts';
+import { isTransposed } from './image/exif-orientation.ts';
+import type { PdfImage } from './image/image.ts';
 import { PageFlow, type PageFormat } from './layout/page-flow.ts';
 import { Painter, type Resources } from './layout/painter.ts';
 import { DocumentFont } from './text/document-font.ts';

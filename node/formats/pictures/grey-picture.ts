@@ -1,7 +1,7 @@
 /** Decodes a PNG, JPEG, GIF, BMP or PNM file to shades of grey. Call it only in a confined process. */
 import { decode } from 'jpeg-js';
+import { isTransposed, type Orientation } from '#node/formats/pdf/image/exif-orientation.ts';
 import { readGif } from '#node/formats/pdf/image/gif.ts';
-import { isTransposed, type Orientation } from '#node/formats/pdf/image/image.ts';
 import { decodePngPixels } from '#node/formats/pdf/image/png.ts';
 import { readImage } from '#node/formats/pdf/image/read-image.ts';
 import { type Dimensions, PIXELS_MAX, PNM_HEADER, readDimensions } from './dimensions.ts';

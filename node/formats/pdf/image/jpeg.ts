@@ -1,7 +1,8 @@
 /** Embeds a JPEG unchanged (ISO 32000-2 §7.4.8). Only its frame header (ITU-T T.81 §B.2.2) and orientation are read. */
 import type { Buffer } from 'node:buffer';
 import { name } from '#node/formats/pdf/write/values.ts';
-import { isDrawable, isTransposed, type Orientation, type PdfImage, readExifOrientation } from './image.ts';
+import { isTransposed, type Orientation, readExifOrientation } from './exif-orientation.ts';
+import { isDrawable, type PdfImage } from './image.ts';
 
 /** Phones take photos of up to 50 megapixels. A JPEG is not decoded here. */
 const JPEG_PIXELS_MAX = 52_000_000;

@@ -1,7 +1,8 @@
 /** Scales a logo down for pages and emails. The PDF keeps the original, because it may be printed. */
 import { hash } from 'node:crypto';
 import { decode, encode } from 'jpeg-js';
-import { isTransposed, type PdfImage } from './image.ts';
+import { isTransposed } from './exif-orientation.ts';
+import type { PdfImage } from './image.ts';
 import { decodePngPixels } from './png.ts';
 import { readImage } from './read-image.ts';
 

@@ -1,7 +1,8 @@
 /** Writes the drawing operators of one page (ISO 32000-2 §8 and §9). Coordinates start at the top left. */
 import { Buffer } from 'node:buffer';
 import { memoised } from '#domain/kernel/memoised.ts';
-import type { Orientation, PdfImage } from '#node/formats/pdf/image/image.ts';
+import type { Orientation } from '#node/formats/pdf/image/exif-orientation.ts';
+import type { PdfImage } from '#node/formats/pdf/image/image.ts';
 import type { DocumentFont } from '#node/formats/pdf/text/document-font.ts';
 import type { Colour, Edge, Sides, TextStyle } from '#node/formats/pdf/text/model.ts';
 import { effectiveFontSize, type GlyphRun } from '#node/formats/pdf/text/shape-text.ts';
