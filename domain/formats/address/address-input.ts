@@ -19,41 +19,66 @@ const ADDRESS_LIKE = /[@.*?]/;
 
 /** The addresses, domains or patterns in the text, in order and without display names. */
 export function splitAddressInput(text: string): string[] {
-  const found: string[] = [];
-  let words: string[] = [];
-  let quoted: string | null = null;
-  /** Words that are not an address may be the first half of a name with a comma: `Doe, Jo <jo@example.org>`. */
-  let surname: string | null = null;
-  const endItem = (): void => {
-    if (quoted !== null && words.length === 0) found.push(...splitAddressInput(quoted));
-    else if (words.length > 1 && !areSameKind(words)) found.push(words.join(' '));
-    else found.push(...words);
-    words = [];
-    quoted = null;
-  };
+  const list = new AddressListBuilder();
   for (const [token, quotedLocal, name, address, separator, word] of normalizeInput(text).matchAll(TOKEN)) {
-    if (separator !== undefined) {
-      const countBefore = found.length;
-      const isPlainWord =
-        quoted === null && words.length > 0 && !words.some((candidate) => ADDRESS_LIKE.test(candidate));
-      endItem();
-      surname = isPlainWord && separator === ',' ? (found[countBefore] ?? null) : null;
-    } else if (address !== undefined) {
-      const hasOtherAddress = words.some(
-        (candidate) => candidate.includes('@') && candidate !== address.trim(),
-      );
-      if (surname !== null) found.pop();
-      found.push(hasOtherAddress ? `${words.join(' ')} <${address}>` : stripDecoration(address.trim()));
-      words = [];
-      quoted = null;
-      surname = null;
-    } else if (name !== undefined) quoted = name.slice(1, -1).replace(/\\(.)/g, '$1');
+    if (separator !== undefined) list.addSeparator(separator);
+    else if (address !== undefined) list.addBracketedAddress(address);
+    else if (name !== undefined) list.setQuotedName(name.slice(1, -1).replace(/\\(.)/g, '$1'));
     else if (quotedLocal !== undefined || word !== undefined)
-      words.push(stripDecoration(quotedLocal ?? token));
-    else if (token.trim() !== '') words.push(token); // An unmatched bracket or quote, which is rejected later.
+      list.addWord(stripDecoration(quotedLocal ?? token));
+    else if (token.trim() !== '') list.addWord(token); // An unmatched bracket or quote, which is rejected later.
   }
-  endItem();
-  return found;
+  return list.finish();
+}
+
+class AddressListBuilder {
+  readonly #found: string[] = [];
+  #words: string[] = [];
+  #quotedName: string | null = null;
+  /** Words that are not an address may be the first half of a name with a comma: `Doe, Jo <jo@example.org>`. */
+  #mayFollowSurname = false;
+
+  addWord(word: string): void {
+    this.#words.push(word);
+  }
+
+  setQuotedName(name: string): void {
+    this.#quotedName = name;
+  }
+
+  addSeparator(separator: string): void {
+    const words = this.#words;
+    const isPlainName =
+      this.#quotedName === null && words.length > 0 && !words.some((word) => ADDRESS_LIKE.test(word));
+    this.#endItem();
+    this.#mayFollowSurname = isPlainName && separator === ',';
+  }
+
+  /** What precedes it is a display name, and is dropped unless it has another address. */
+  addBracketedAddress(address: string): void {
+    const words = this.#words;
+    const hasOtherAddress = words.some((word) => word.includes('@') && word !== address.trim());
+    if (this.#mayFollowSurname) this.#found.pop();
+    this.#found.push(hasOtherAddress ? `${words.join(' ')} <${address}>` : stripDecoration(address.trim()));
+    this.#words = [];
+    this.#quotedName = null;
+    this.#mayFollowSurname = false;
+  }
+
+  finish(): string[] {
+    this.#endItem();
+    return this.#found;
+  }
+
+  #endItem(): void {
+    const words = this.#words;
+    if (this.#quotedName !== null && words.length === 0)
+      this.#found.push(...splitAddressInput(this.#quotedName));
+    else if (words.length > 1 && !areSameKind(words)) this.#found.push(words.join(' '));
+    else this.#found.push(...words);
+    this.#words = [];
+    this.#quotedName = null;
+  }
 }
 
 /** A space separates words only if all are addresses or all are domains. Otherwise it may be a typo inside one address. */

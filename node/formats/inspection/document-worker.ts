@@ -21,7 +21,7 @@ import { checkFile } from './check-file.ts';
 import { readArchivedMessage, readFileParts } from './message-parts.ts';
 import { type PackedQuery, unpackQuery } from './packed-query.ts';
 import type { PartReader } from './part-context.ts';
-import { createPictureCollector } from './picture-collector.ts';
+import { PictureCollector } from './picture-collector.ts';
 import type { DocumentRequest, DocumentResult, DocumentTask } from './port.ts';
 
 type Task<Kind> = Extract<DocumentTask, { kind: Kind }>;
@@ -83,7 +83,7 @@ async function countMatches(request: DocumentRequest, task: Task<'count'>): Prom
   const scans = await Promise.all(
     task.searches.map(async ({ query, found }) => (await getMatcher(query)).scan(found)),
   );
-  const pictures = createPictureCollector(task.hasOcr ?? false);
+  const pictures = new PictureCollector({ hasOcr: task.hasOcr ?? false });
   const unreadable = await readInto(request, {
     pictures,
     write(chunk) {

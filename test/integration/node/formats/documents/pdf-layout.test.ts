@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { ContentQuery } from '#domain/policy/content/content-query.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
-import { createPictureCollector } from '#node/formats/inspection/picture-collector.ts';
+import { PictureCollector } from '#node/formats/inspection/picture-collector.ts';
 import { examinePicture } from '#node/formats/pictures/examine-picture.ts';
 import { read } from '#test/support/node/formats/documents/read.ts';
 
@@ -24,7 +24,7 @@ async function countHits(text: string, query: Partial<ContentQuery>): Promise<ob
 
 /** Returns the placement of each picture that is handed over, followed by the causes of unreadability. */
 async function listPlacementsAndCauses(pdf: Buffer, hasOcr = true): Promise<string[]> {
-  const pictures = createPictureCollector(hasOcr);
+  const pictures = new PictureCollector({ hasOcr });
   const causes: string[] = [];
   await readDocument(
     pdf,
