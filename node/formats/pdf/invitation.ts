@@ -34,27 +34,35 @@ export function summariseInvitation(
     const event = events.find((candidate) => !candidate.hasProperty('recurrence-id')) ?? events[0];
     if (event === undefined) return null;
     const time = describeEventTime(event, language, display);
-    const timeLines = time ? [time.range, time.hasOtherOffset ? time.original : '', time.recurrence] : [];
     const property = (key: string): string => toSingleLine(event.getFirstPropertyValue(key));
-    const isCancelled =
-      /^cancel/i.test(toSingleLine(calendar.getFirstPropertyValue('method'))) ||
-      /^cancelled$/i.test(property('status'));
-    const organizer = event.getFirstProperty('organizer');
+    const summary = property('summary');
     const rows: [string, string][] = [
-      [labels.event, isCancelled ? `${labels.cancelled}: ${property('summary')}` : property('summary')],
-      [labels.when, timeLines.filter((line) => line !== '').join('\n')],
+      [labels.event, isCancelled(calendar, event) ? `${labels.cancelled}: ${summary}` : summary],
+      [labels.when, time ? formatTime(time) : ''],
       [labels.where, property('location')],
-      [
-        labels.from,
-        toSingleLine(organizer?.getParameter('cn')) ||
-          toSingleLine(organizer?.getFirstValue()).replace(/^mailto:/i, ''),
-      ],
+      [labels.from, organiserName(event)],
     ];
     const filled = rows.filter(([, value]) => value !== '');
     return filled.length === 0 ? null : { rows: filled, time };
   } catch {
     return null; // Malformed; it is still attached.
   }
+}
+
+const isCancelled = (calendar: ICAL.Component, event: ICAL.Component): boolean =>
+  /^cancel/i.test(toSingleLine(calendar.getFirstPropertyValue('method'))) ||
+  /^cancelled$/i.test(toSingleLine(event.getFirstPropertyValue('status')));
+
+const formatTime = ({ range, hasOtherOffset, original, recurrence }: EventTime): string =>
+  [range, hasOtherOffset ? original : '', recurrence].filter((line) => line !== '').join('\n');
+
+/** Falls back to the address. */
+function organiserName(event: ICAL.Component): string {
+  const organiser = event.getFirstProperty('organizer');
+  return (
+    toSingleLine(organiser?.getParameter('cn')) ||
+    toSingleLine(organiser?.getFirstValue()).replace(/^mailto:/i, '')
+  );
 }
 
 const toSingleLine = (value: unknown): string =>

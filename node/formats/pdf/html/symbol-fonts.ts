@@ -17,6 +17,7 @@ const WINGDINGS = parsePairs(
   '☎-( ✉-* ☺-J 😐-K ☹-L ●-l ■-n □-o ❑-q ❒-r ◆-u ❖-v ⬥-w ▪-§ ○-¡ ◻-¨ ★-« ➢-Ø ➔-è ←-ß →-à ↑-á ↓-â ⇦-ï ⇨-ð ⇧-ñ ⇩-ò ✗-û ✓-ü ☒-ý ☑-þ',
 );
 
+/** Each pair is the intended character, a hyphen and the written one. */
 function parsePairs(text: string): Map<string, string> {
   return new Map(
     text.split(' ').map((pair) => {
@@ -36,23 +37,21 @@ export function detectSymbolFont(families: string): SymbolFont | null {
 
 /** Symbols also appear at U+F020 to U+F0FF, regardless of the surrounding font. */
 const PRIVATE_USE_SYMBOL = /[\uf020-\uf0ff]/g;
+const PRIVATE_USE_OFFSET = 0xf000;
+const BULLET = '•';
 
 export function mapSymbolFont(text: string, font: SymbolFont | null): string {
   if (font === null && text.search(PRIVATE_USE_SYMBOL) === -1) return text;
   const bare = text.replace(PRIVATE_USE_SYMBOL, (char) => {
-    const written = String.fromCharCode(char.charCodeAt(0) - 0xf000);
+    const written = String.fromCharCode(char.charCodeAt(0) - PRIVATE_USE_OFFSET);
     return font === null ? (WINGDINGS.get(written) ?? SYMBOL.get(written) ?? BULLET) : written;
   });
-  if (font === null) return bare;
-  const table = font === 'symbol' ? SYMBOL : WINGDINGS;
-  return [...bare]
-    .map((char) => {
-      if (/\s/.test(char)) return char;
-      if (font === 'symbol') return table.get(char) ?? char;
-      // The raw letter would be meaningless.
-      return (font === 'wingdings' ? table.get(char) : undefined) ?? BULLET;
-    })
-    .join('');
+  return font === null ? bare : [...bare].map((char) => mapCharacter(char, font)).join('');
 }
 
-const BULLET = '•';
+function mapCharacter(char: string, font: SymbolFont): string {
+  if (/\s/.test(char)) return char;
+  if (font === 'symbol') return SYMBOL.get(char) ?? char;
+  // The raw letter would be meaningless.
+  return font === 'wingdings' ? (WINGDINGS.get(char) ?? BULLET) : BULLET;
+}

@@ -57,23 +57,20 @@ export function decorateStrips(
     ...(bottomInset > 0 ? [gapStrip(bottomInset)] : []),
   ];
   if (isPlain) return strips.map((strip) => shiftStrip(strip, dx, null));
+  const lastIndex = strips.length - 1;
   return strips.map((strip, i) => {
-    const edges = {
-      ...border,
-      top: i === 0 ? border.top : null,
-      bottom: i === strips.length - 1 ? border.bottom : null,
-    };
+    const isFirst = i === 0;
+    const isLast = i === lastIndex;
+    const edges = { ...border, top: isFirst ? border.top : null, bottom: isLast ? border.bottom : null };
     const paintBackground = (painter: Painter, x: number, y: number, height: number) =>
       painter.artifact(() => {
         const area = { x: x + left, y, width: outerWidth, height };
         if (background !== null) painter.rectangle(area, background);
         painter.border(area, edges);
       });
-    const keepsWithNext =
-      (strip.keepsWithNext ?? false) || (i === 0 && topInset > 0) || i === strips.length - 2;
-    return {
-      ...shiftStrip(strip, dx, paintBackground),
-      keepsWithNext: keepsWithNext && i < strips.length - 1,
-    };
+    // A page never breaks just inside the top or bottom edge.
+    const isAtEdge = (isFirst && topInset > 0) || i === lastIndex - 1;
+    const keepsWithNext = !isLast && (strip.keepsWithNext || isAtEdge);
+    return { ...shiftStrip(strip, dx, paintBackground), keepsWithNext };
   });
 }

@@ -1,7 +1,6 @@
 /** Reads the structure tree of a PDF that Chromium printed (ISO 32000-2 §14.7). Only tags and alternative texts are kept. */
 
-import type { ImportedValue } from './imported-pages.ts';
-import { type ImportedMark, type ImportedNode, MARK_MAX } from './imported-pages.ts';
+import { type ImportedMark, type ImportedNode, type ImportedValue, MARK_MAX } from './imported-pages.ts';
 import {
   asList,
   asName,
@@ -22,14 +21,7 @@ export function readStructure(
   root: ImportedValue,
   pages: ReadonlyMap<number, number>,
 ): ImportedNode[] {
-  let nodes = 0;
-
-  const readMark = (kid: ImportedValue, page: number | undefined): ImportedMark[] => {
-    const mark = asNumber(kid);
-    return page === undefined || !Number.isSafeInteger(mark) || mark < 0 || mark > MARK_MAX
-      ? []
-      : [{ page, mark }];
-  };
+  let nodeCount = 0;
 
   const readKids = (
     element: ImportedValue,
@@ -49,8 +41,8 @@ export function readStructure(
           file.resolveEntry(kid, 'MCID'),
           findPageIndex(getEntry(kid, 'Pg'), pages) ?? elementPage,
         );
-      nodes += 1;
-      if (nodes > NODES_MAX) throw new SyntaxError('too many tags');
+      nodeCount += 1;
+      if (nodeCount > NODES_MAX) throw new SyntaxError('too many tags');
       const alt = file.resolveEntry(kid, 'Alt');
       const tag = asName(file.resolveEntry(kid, 'S'));
       return [{ tag, alt: decodeTextString(alt), kids: readKids(kid, elementPage, depth + 1) }];
@@ -58,6 +50,12 @@ export function readStructure(
   };
 
   return readKids(file.resolve(root), undefined, 0).filter((kid) => 'kids' in kid);
+}
+
+function readMark(kid: ImportedValue, page: number | undefined): ImportedMark[] {
+  const mark = asNumber(kid);
+  const isValid = Number.isSafeInteger(mark) && mark >= 0 && mark <= MARK_MAX;
+  return page !== undefined && isValid ? [{ page, mark }] : [];
 }
 
 function findPageIndex(value: ImportedValue, pages: ReadonlyMap<number, number>): number | undefined {

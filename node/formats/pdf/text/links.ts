@@ -21,8 +21,13 @@ export function linkStyle(style: TextStyle, href: string): TextStyle {
 }
 
 /** Splits a text so that each URL in it is a link. */
-export const linkify = (text: string, style: TextStyle): Inline[] =>
-  text
-    .split(URL_IN_TEXT)
-    .map((part, i): Inline => ({ kind: 'text', text: part, style: i % 2 ? linkStyle(style, part) : style }))
-    .filter((inline, _, all) => all.length === 1 || (inline.kind === 'text' && inline.text !== ''));
+export function linkify(text: string, style: TextStyle): Inline[] {
+  // The pattern captures the URLs, so they are the parts at odd indexes.
+  const parts = text.split(URL_IN_TEXT);
+  if (parts.length === 1) return [{ kind: 'text', text, style }];
+  return parts.flatMap((part, index): Inline[] => {
+    if (part === '') return [];
+    const isUrl = index % 2 === 1;
+    return [{ kind: 'text', text: part, style: isUrl ? linkStyle(style, part) : style }];
+  });
+}

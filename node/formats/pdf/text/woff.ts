@@ -11,36 +11,42 @@ const ENTRY_BYTES = 20;
 const SFNT_HEADER_BYTES = 12;
 const SFNT_ENTRY_BYTES = 16;
 
+/** `wOFF` */
+const SIGNATURE = 0x774f4646;
+
+interface FontTable {
+  readonly tag: number;
+  readonly checksum: number;
+  readonly body: Buffer;
+}
+
 export function unpackWoff(woff: Buffer): Buffer {
-  if (woff.readUInt32BE(0) !== 0x774f4646) throw new Error('not a WOFF file');
+  if (woff.readUInt32BE(0) !== SIGNATURE) throw new Error('not a WOFF file');
+  const flavour = woff.readUInt32BE(4);
   const count = woff.readUInt16BE(12);
-  const tables: { tag: number; checksum: number; body: Buffer }[] = [];
-  for (
-    let entryStart = HEADER_BYTES;
-    entryStart < HEADER_BYTES + count * ENTRY_BYTES;
-    entryStart += ENTRY_BYTES
-  ) {
-    const offset = woff.readUInt32BE(entryStart + 4);
-    const packed = woff.subarray(offset, offset + woff.readUInt32BE(entryStart + 8));
-    const sizeBytes = woff.readUInt32BE(entryStart + 12);
-    const body = packed.length < sizeBytes ? inflateSync(packed) : packed;
-    tables.push({ tag: woff.readUInt32BE(entryStart), checksum: woff.readUInt32BE(entryStart + 16), body });
-  }
-  return writeTables(woff.readUInt32BE(4), tables);
+  const tables = Array.from({ length: count }, (_, index) =>
+    readTable(woff, HEADER_BYTES + index * ENTRY_BYTES),
+  );
+  return writeTables(flavour, tables);
+}
+
+function readTable(woff: Buffer, entryStart: number): FontTable {
+  const offset = woff.readUInt32BE(entryStart + 4);
+  const packed = woff.subarray(offset, offset + woff.readUInt32BE(entryStart + 8));
+  const sizeBytes = woff.readUInt32BE(entryStart + 12);
+  const body = packed.length < sizeBytes ? inflateSync(packed) : packed;
+  return { tag: woff.readUInt32BE(entryStart), checksum: woff.readUInt32BE(entryStart + 16), body };
 }
 
 /** OpenType, "Organization of an OpenType Font". Tables are aligned to four bytes. */
-export function writeTables(
-  flavour: number,
-  tables: readonly { readonly tag: number; readonly checksum: number; readonly body: Buffer }[],
-): Buffer {
+export function writeTables(flavour: number, tables: readonly FontTable[]): Buffer {
   const head = Buffer.alloc(SFNT_HEADER_BYTES + tables.length * SFNT_ENTRY_BYTES);
   const power = 2 ** Math.floor(Math.log2(tables.length));
   head.writeUInt32BE(flavour, 0);
   head.writeUInt16BE(tables.length, 4);
-  head.writeUInt16BE(power * 16, 6);
-  head.writeUInt16BE(Math.log2(power), 8);
-  head.writeUInt16BE((tables.length - power) * 16, 10);
+  head.writeUInt16BE(power * SFNT_ENTRY_BYTES, 6); // searchRange
+  head.writeUInt16BE(Math.log2(power), 8); // entrySelector
+  head.writeUInt16BE((tables.length - power) * SFNT_ENTRY_BYTES, 10); // rangeShift
   const chunks: Buffer[] = [head];
   let offset = head.length;
   tables.forEach(({ tag, checksum, body }, i) => {
