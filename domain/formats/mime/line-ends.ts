@@ -34,12 +34,14 @@ function withCrlf(chunk: Uint8Array, followsCr: boolean): Uint8Array {
   let afterCr = followsCr;
   let n = 0;
   for (let offset = 0; offset < length; ) {
+    // Fast path: copy four ordinary octets at a time.
     for (; !afterCr && offset + 4 < length; offset += 4, n += 4) {
       const word = source.getInt32(offset, true);
       if (((word - 0x0e0e0e0e) & ~word & TOP_BITS) !== 0) break; // One of the four octets is CR or lower.
       target.setInt32(n, word, true);
     }
     const octet = source.getUint8(offset++);
+    // Complete a CR that no LF follows, or an LF that no CR precedes.
     if (afterCr !== (octet === LF)) out[n++] = afterCr ? LF : CR;
     out[n++] = octet;
     afterCr = octet === CR;

@@ -21,6 +21,9 @@ const PROPERTY = {
 const STANDARD_MESSAGE_CLASS =
   /^(?:IPM(?:\.(?:Note(?:\.(?:Rules|SMIME)\b.*)?|Post|Document(?:\..*)?|Microsoft Mail\.Note))?)?$/i;
 
+/** The sender chooses the message class, so the trace shows only its start. */
+const CLASS_CHARS_MAX = 60;
+
 /** Lists the features as phrases for the trace, including those of attached messages. */
 export function outlookOnlyFeatures(message: OutlookMessage, participants: MailParticipants): string[] {
   const { properties, messageClass, files } = message;
@@ -29,7 +32,7 @@ export function outlookOnlyFeatures(message: OutlookMessage, participants: MailP
     if (toMeeting(message, participants) === null) features.push('a recurring or incomplete meeting');
     else if (isCounterProposal(message)) features.push('a proposal for a new meeting time');
   } else if (!STANDARD_MESSAGE_CLASS.test(messageClass))
-    features.push(`an item of message class ${sanitizeLine(messageClass).slice(0, 60)}`);
+    features.push(`an item of message class ${sanitizeLine(messageClass).slice(0, CLASS_CHARS_MAX)}`);
   else if (properties.text(PROPERTY.flagRequest) !== '' || properties.isTrue(PROPERTY.reminderSet))
     features.push('a follow-up flag');
   if (votingOptions(message)?.length !== 0) features.push('voting buttons');
@@ -54,23 +57,27 @@ export function votingOptions({ properties }: OutlookMessage): string[] | null {
 
 /** The other verbs are Reply, Forward and the like. */
 const VOTE_VERB = 4;
+/** The message class and two more strings follow a verb's name. */
+const STRINGS_AFTER_NAME = 3;
 const VERB_FLAGS_BYTES = 29;
 
 /** [MS-OXOMSG] §2.2.1.74: the verbs with ANSI names, then the same names in Unicode. */
 function readVerbs(stream: Buffer): string[] {
   const cursor = new ByteCursor(stream);
+  const takeAnsi = (): Buffer => cursor.take(cursor.u8());
+  const takeUnicode = (): Buffer => cursor.take(cursor.u8() * 2);
   cursor.u16(); // The version.
   const verbs: { readonly type: number; name: string }[] = [];
   for (let remaining = cursor.u32(); remaining > 0; remaining -= 1) {
-    verbs.push({ type: cursor.u32(), name: decodeCodePage(WESTERN_CODE_PAGE, cursor.take(cursor.u8())) });
-    for (let strings = 0; strings < 3; strings += 1) cursor.take(cursor.u8());
+    verbs.push({ type: cursor.u32(), name: decodeCodePage(WESTERN_CODE_PAGE, takeAnsi()) });
+    for (let skipped = 0; skipped < STRINGS_AFTER_NAME; skipped += 1) takeAnsi();
     cursor.take(VERB_FLAGS_BYTES);
   }
   if (cursor.remaining > 2) {
     cursor.u16(); // The second version.
     for (const verb of verbs) {
-      verb.name = cursor.take(cursor.u8() * 2).toString('utf16le');
-      cursor.take(cursor.u8() * 2);
+      verb.name = takeUnicode().toString('utf16le');
+      takeUnicode(); // The name is repeated.
     }
   }
   return verbs.filter(({ type }) => type === VOTE_VERB).map(({ name }) => name);

@@ -12,6 +12,9 @@ const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const CR = 0x0d;
 const LF = 0x0a;
+const SPACE = 0x20;
+const MINUS = 0x2d;
+const QUESTION_MARK = 0x3f;
 
 const isLetter = (octet: number | undefined): boolean =>
   octet !== undefined && ((octet >= 0x61 && octet <= 0x7a) || (octet >= 0x41 && octet <= 0x5a));
@@ -55,10 +58,10 @@ function readControlWord(rtf: Buffer, offset: number): { readonly token: RtfToke
   while (isLetter(rtf[end]) && end - offset < WORD_LETTERS_MAX) end += 1;
   const word = rtf.toString('latin1', offset, end);
   const numberStart = end;
-  if (rtf[end] === 0x2d && isDigit(rtf[end + 1])) end += 1;
+  if (rtf[end] === MINUS && isDigit(rtf[end + 1])) end += 1;
   while (isDigit(rtf[end]) && end - numberStart < DIGITS_MAX) end += 1;
   const parameter = end === numberStart ? null : Number(rtf.toString('latin1', numberStart, end));
-  if (rtf[end] === 0x20) end += 1; // The space is part of the control word.
+  if (rtf[end] === SPACE) end += 1; // The space is part of the control word.
   return { token: { kind: 'word', word, parameter }, end };
 }
 
@@ -69,7 +72,7 @@ function readControlSymbol(rtf: Buffer, offset: number): { readonly token: RtfTo
   if (symbol === "'") {
     const octet = Number.parseInt(rtf.toString('latin1', offset + 1, offset + 3), 16);
     return {
-      token: { kind: 'word', word: "'", parameter: Number.isNaN(octet) ? 0x3f : octet },
+      token: { kind: 'word', word: "'", parameter: Number.isNaN(octet) ? QUESTION_MARK : octet },
       end: offset + 3,
     };
   }

@@ -2,7 +2,14 @@
 import { Buffer } from 'node:buffer';
 import { ByteReader, expectContent, tryParse } from './byte-reader.ts';
 
+/** The highest bit of a packet's first byte is always set. */
+const HEADER_MIN = 0x80;
+const NEW_FORMAT = 0x40;
+const INDETERMINATE_LENGTH = 3;
+
 const MARKER = 10;
+/** Its header, and the text `PGP`. */
+const MARKER_PACKET_BYTES = 5;
 /** Public-key and symmetric-key encrypted session keys. */
 const SESSION_KEYS: ReadonlySet<number> = new Set([1, 3]);
 /** Encrypted data without and with integrity protection, and GnuPG's OCB packet. */
@@ -29,8 +36,8 @@ export function startsUnencrypted(line: string): boolean {
   if (!/^[A-Za-z0-9+/]{4,}={0,2}$/.test(line)) return false;
   const bytes = Buffer.from(line.slice(0, 8), 'base64');
   const [first = 0] = bytes;
-  const header = packetType(first) === MARKER ? (bytes[5] ?? 0) : first;
-  return header >= 0x80 && READABLE.has(packetType(header));
+  const header = packetType(first) === MARKER ? (bytes[MARKER_PACKET_BYTES] ?? 0) : first;
+  return header >= HEADER_MIN && READABLE.has(packetType(header));
 }
 
 /** For the first armoured message in a text. `gpg --sign --armor` writes the same armour line as encryption does. */
@@ -39,22 +46,33 @@ export function isUnencryptedArmour(text: string): boolean {
   return startsUnencrypted(lines.find((line) => line.trim() !== '' && !line.includes(':'))?.trim() ?? '');
 }
 
-const packetType = (header: number): number => (header & 0x40 ? header & 0x3f : (header >> 2) & 0x0f);
+const packetType = (header: number): number => (header & NEW_FORMAT ? header & 0x3f : (header >> 2) & 0x0f);
 
 /** Returns the type of the packet. */
 function skipPacket(reader: ByteReader): number {
   const header = reader.readByte();
-  expectContent(header >= 0x80);
-  if ((header & 0x40) === 0) {
-    // An indeterminate length would cover any text that follows.
-    expectContent((header & 3) !== 3);
-    reader.skip(reader.readInteger(1 << (header & 3)));
-    return packetType(header);
-  }
-  // RFC 9580 §4.2.1: below 192 is a one-byte length, 192-223 two bytes, 224-254 partial, 255 five bytes.
-  let first = reader.readByte();
-  for (; first >= 224 && first < 255; first = reader.readByte()) reader.skip(2 ** (first & 0x1f));
-  if (first < 192) reader.skip(first);
-  else reader.skip(first === 255 ? reader.readInteger(4) : (first - 192) * 256 + reader.readByte() + 192);
+  expectContent(header >= HEADER_MIN);
+  if (header & NEW_FORMAT) skipBody(reader);
+  else skipLegacyBody(reader, header);
   return packetType(header);
+}
+
+/** RFC 9580 §4.2.1: below 192 is a one-byte length, 192-223 two bytes, 224-254 partial, 255 five bytes. */
+function skipBody(reader: ByteReader): void {
+  let first = reader.readByte();
+  while (first >= 224 && first < 255) {
+    reader.skip(2 ** (first & 0x1f));
+    first = reader.readByte();
+  }
+  if (first < 192) reader.skip(first);
+  else if (first === 255) reader.skip(reader.readInteger(4));
+  else reader.skip((first - 192) * 256 + reader.readByte() + 192);
+}
+
+/** RFC 9580 §4.2.2: the two lowest bits of the header select a length of one, two or four bytes. */
+function skipLegacyBody(reader: ByteReader, header: number): void {
+  const lengthType = header & 0b11;
+  // An indeterminate length would cover any text that follows.
+  expectContent(lengthType !== INDETERMINATE_LENGTH);
+  reader.skip(reader.readInteger(1 << lengthType));
 }

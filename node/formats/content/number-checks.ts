@@ -7,18 +7,21 @@ import { validate as validateSsn } from 'stdnum/lib/cjs/us/ssn.js';
 import { weightedSum } from 'stdnum/lib/cjs/util/checksum.js';
 import type { NumberChecks } from '#domain/policy/content/detector-forms.ts';
 
+const CODE_OF_ZERO = 48;
+const CODE_BEFORE_A = 64;
+
 /** Implemented here because a table may hold many numbers to check, and `stdnum` takes several times as long for these sums. */
 function passesModulus11(value: string, weights: readonly number[]): boolean {
   let sum = 0;
   for (let index = 0; index < weights.length; index += 1)
-    sum += (value.charCodeAt(index) - 48) * weights[index]!;
+    sum += (value.charCodeAt(index) - CODE_OF_ZERO) * weights[index]!;
   return sum % 11 === 0;
 }
 
 function passesLuhn(value: string): boolean {
   let sum = 0;
   for (let index = 0; index < value.length; index += 1) {
-    const product = (value.charCodeAt(value.length - 1 - index) - 48) * (1 + (index % 2));
+    const product = (value.charCodeAt(value.length - 1 - index) - CODE_OF_ZERO) * (1 + (index % 2));
     sum += product > 9 ? product - 9 : product;
   }
   return sum % 10 === 0;
@@ -31,7 +34,7 @@ const BSN_WEIGHTS = [9, 8, 7, 6, 5, 4, 3, 2, -1];
 
 /** The guideline under section 290 of the German SGB V: the letter counts as two digits, its position in the alphabet. */
 function isKvnr(value: string): boolean {
-  const digits = String(value.charCodeAt(0) - 64).padStart(2, '0') + value.slice(1, -1);
+  const digits = String(value.charCodeAt(0) - CODE_BEFORE_A).padStart(2, '0') + value.slice(1, -1);
   return weightedSum(digits, { weights: [1, 2], modulus: 10, sumByDigit: true }) === Number(value.at(-1));
 }
 

@@ -17,14 +17,12 @@ const FIELDS = new RegExp(
   'y',
 );
 const CHECKSUM = /\s=[A-Za-z0-9+/]{4}\s*$/;
+const CHECKSUM_TAIL_CHARS = 64; // The checksum and trailing white space.
 
 export function decodeArmouredBody(body: string): ArmouredBody {
   FIELDS.lastIndex = 0;
   const fields = FIELDS.exec(body)?.[0] ?? '';
-  let base64 = body.slice(fields.length);
-  if (base64.includes('\u00c2\u00a0')) base64 = base64.replaceAll('\u00c2\u00a0', ' ');
-  const checksum = ` ${base64.slice(-CHECKSUM_TAIL_CHARS)}`.search(CHECKSUM);
-  if (checksum >= 0) base64 = base64.slice(0, Math.max(0, base64.length - CHECKSUM_TAIL_CHARS) + checksum);
+  const base64 = stripChecksum(body.slice(fields.length).replaceAll('\u00c2\u00a0', ' '));
   const invalid = /[^A-Za-z0-9+/=\s]/.exec(base64);
   if (invalid)
     return damaged(`it holds ${JSON.stringify(invalid[0])}, which is not valid in a key or certificate`);
@@ -37,6 +35,11 @@ export function decodeArmouredBody(body: string): ArmouredBody {
   return { ok: true, octets: Buffer.from(base64, 'base64') };
 }
 
-const CHECKSUM_TAIL_CHARS = 64; // The checksum and trailing white space.
+function stripChecksum(text: string): string {
+  const tailStart = Math.max(0, text.length - CHECKSUM_TAIL_CHARS);
+  // The added space lets a checksum match at the very start of the tail.
+  const index = ` ${text.slice(tailStart)}`.search(CHECKSUM);
+  return index < 0 ? text : text.slice(0, tailStart + index);
+}
 
 const damaged = (problem: string): ArmouredBody => ({ ok: false, error: `damaged: ${problem}` });

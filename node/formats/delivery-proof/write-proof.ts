@@ -24,14 +24,17 @@ const typefaces = new TypefaceCache();
 
 /** Rejects a statement that no verifier would accept. */
 export async function signStatement(statement: DeliveryStatement, signer: SignRequest): Promise<Buffer> {
-  // Control and bidirectional characters are escaped, so that they cannot affect the terminal or editor of whoever reads the JSON.
-  const text = JSON.stringify(deliveryStatementSchema.parse(statement), null, 2).replace(
-    /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
+  const text = escapeControls(JSON.stringify(deliveryStatementSchema.parse(statement), null, 2));
   const json = Buffer.from(`${text}\n`);
   return toBuffer(await signOpaque({ sizeBytes: json.length, chunks: () => [json] }, signer));
 }
+
+/** Escapes control and bidirectional characters, so that they cannot affect the terminal or editor of whoever reads the JSON. */
+const escapeControls = (json: string): string =>
+  json.replace(
+    /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 
 export interface ProofPdfRequest extends ProofAttachments {
   readonly statement: DeliveryStatement;
@@ -45,6 +48,7 @@ export async function writeProofPdf(request: ProofPdfRequest): Promise<Buffer> {
   const { statement, signedStatement, timeStampToken, language, signer, root } = request;
   const timeStamp = timeStampToken && readTimeStamp(timeStampToken, signedStatement);
   if (timeStampToken && !timeStamp) throw new Error('the timestamp does not cover the statement');
+
   const texts = getProofTexts(language);
   const format = PAGE_FORMATS.a4;
   const file = new PdfFile(null);
@@ -60,6 +64,7 @@ export async function writeProofPdf(request: ProofPdfRequest): Promise<Buffer> {
     { document, context, format, labels: PDF_LABELS[language] },
     statement.isDemo ? texts.demo : title,
   );
+
   const attachments = new Map<string, PdfRef>();
   for (const [name, stream] of streams)
     attachments.set(name, addFileSpecification(file, stream, { name, relationship: 'Source' }));

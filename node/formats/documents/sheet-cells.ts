@@ -1,5 +1,9 @@
 /** The cells of an Excel workbook (.xlsx, ECMA-376). */
 
+const SHOWN_DIGITS = 15;
+const LETTER_COUNT = 26;
+const CODE_BEFORE_A = 64;
+
 /** Joins the runs of a string or cell, without their phonetic guides. */
 export function createCellTextCollector() {
   let text = '';
@@ -23,11 +27,15 @@ export function createCellTextCollector() {
 }
 
 /** `C7` → 2. */
-export const parseColumnIndex = (reference: string): number =>
-  [...reference.replace(/(?<!\d)\d+$/, '')].reduce((sum, char) => sum * 26 + char.charCodeAt(0) - 64, 0) - 1;
+export function parseColumnIndex(reference: string): number {
+  let column = 0;
+  for (const letter of reference.replace(/(?<!\d)\d+$/, ''))
+    column = column * LETTER_COUNT + letter.charCodeAt(0) - CODE_BEFORE_A;
+  return column - 1;
+}
 
 /** Excel stores 17 digits and shows 15: `4711.1000000000004` → `4711.1`. */
 export const normalizeCellNumber = (stored: string): string =>
   /^-?\d+(?:\.\d+)?(?:E[+-]?\d+)?$/i.test(stored) && /[.E]/i.test(stored)
-    ? String(Number(Number(stored).toPrecision(15)))
+    ? String(Number(Number(stored).toPrecision(SHOWN_DIGITS)))
     : stored;

@@ -2,8 +2,11 @@
 import { isAscii, isUtf8 } from 'node:buffer';
 
 const RECORD_START = /^[> ]{0,6}01[1-4]8000\w{4}\r?$/m;
-/** Field 9106, or 9206 in GDT: 1 is DIN 66003, 2 is code page 437, 3 is ISO 8859-1 and 4 is ISO 8859-15. */
+/** Field 9106, or 9206 in GDT. */
 const CHARSET_FIELD = /^0109[12]06([1-4])/m;
+const CHARSET = { din66003: '1', cp437: '2', iso885915: '4' };
+/** Field 8000, which opens every record. */
+const RECORD_TYPE_FIELD = '8000';
 const HEAD_BYTES = 4_096;
 
 const DIN_66003 = new Map([...'[\\]{|}~'].map((character, index) => [character, 'ÄÖÜäöüß'[index]!]));
@@ -17,19 +20,27 @@ const CP437 = new Map([
 
 /** Null unless the bytes are xDT in a character set that cannot be read as UTF-8 or Windows-1252. */
 export function decodeXdt(bytes: Buffer): string | null {
-  if (bytes.toString('latin1', 3, 7) !== '8000') return null;
+  if (bytes.toString('latin1', 3, 7) !== RECORD_TYPE_FIELD) return null;
   const head = bytes.toString('latin1', 0, HEAD_BYTES);
   if (!RECORD_START.test(head)) return null;
   const charset = CHARSET_FIELD.exec(head)?.[1];
   const text = bytes.toString('latin1');
-  if (charset === '1' && isAscii(bytes))
+  if (charset === CHARSET.din66003 && isAscii(bytes))
     return text.replace(/[[-\]{-~]/g, (character) => DIN_66003.get(character)!);
   if (isUtf8(bytes)) return null;
-  // The field is often missing or wrong, so the umlauts decide.
-  const count = (umlauts: RegExp): number => text.length - text.replace(umlauts, '').length;
-  if (count(/[\x81\x84\x8e\x94\x99\x9a\xe1]/g) > count(/[äöüÄÖÜß]/g) + (charset === '2' ? -1 : 0))
+  if (looksLikeCp437(text, charset))
     return text.replace(/[\x80-\xff]/g, (character) => CP437.get(character) ?? ' ');
-  return charset === '4' || head.includes('0001LDT3') ? new TextDecoder('iso-8859-15').decode(bytes) : null;
+  return charset === CHARSET.iso885915 || head.includes('0001LDT3')
+    ? new TextDecoder('iso-8859-15').decode(bytes)
+    : null;
+}
+
+/** The field is often missing or wrong, so the umlauts decide, and the field only breaks a tie. */
+function looksLikeCp437(text: string, charset: string | undefined): boolean {
+  const count = (umlauts: RegExp): number => text.length - text.replace(umlauts, '').length;
+  const cp437Umlauts = count(/[\x81\x84\x8e\x94\x99\x9a\xe1]/g);
+  const latin1Umlauts = count(/[äöüÄÖÜß]/g);
+  return cp437Umlauts === latin1Umlauts ? charset === CHARSET.cp437 : cp437Umlauts > latin1Umlauts;
 }
 
 /** Leaves the bare base64 of the attachments, whose every line is a field 6329. */

@@ -14,23 +14,27 @@ const OFFICE_END = /<\/(?:office:document|pkg:package|w:wordDocument|(?:ss:)?Wor
 const DRAWING_ROOT = /<svg[\s>]/;
 /** A virus scanner gets a shorter text only as part of the XML file. */
 const SCANNED_TEXT_BYTES_MIN = 150;
+/** How far from the start and the end the root element's tags are looked for. */
+const HEAD_CHARS = 4_096;
+const TAIL_CHARS = 200;
 
 export async function readXml(bytes: Buffer, context: ReaderContext): Promise<void> {
   const xml = decodePlainText(bytes, { isMarkup: true });
   if (!context.filesOnly && isMisdecoded(bytes, xml)) context.reportUnreadable('unsupported');
-  const head = xml.slice(0, 4_096);
+  const head = xml.slice(0, HEAD_CHARS);
+  const isOffice = OFFICE_ROOT.test(head);
   const files: Buffer[] = [];
   const onEmbedded = (file: Buffer): void => void files.push(file);
-  const handler = OFFICE_ROOT.test(head)
+  const handler = isOffice
     ? createOfficeMarkupHandler({
         write: (text) => context.write(text),
         writeAuxiliary: (text) => context.writeAuxiliary(text),
         onEmbedded,
       })
-    : createDataHandler(context, onEmbedded, DRAWING_ROOT.test(head));
+    : createDataHandler(context, onEmbedded, { isDrawing: DRAWING_ROOT.test(head) });
   for (const tag of findHealthRecordTags(xml)) context.writeAuxiliary(`${tag}\n`);
   createXmlParser(handler).end(xml);
-  if (OFFICE_ROOT.test(head) && !OFFICE_END.test(xml.slice(-200))) context.reportUnreadable('damaged');
+  if (isOffice && !OFFICE_END.test(xml.slice(-TAIL_CHARS))) context.reportUnreadable('damaged');
   for (const file of files) await context.readEmbedded(file);
 }
 
@@ -38,11 +42,11 @@ export async function readXml(bytes: Buffer, context: ReaderContext): Promise<vo
 function createDataHandler(
   context: ReaderContext,
   onEmbedded: (file: Buffer) => void,
-  isDrawing: boolean,
+  { isDrawing }: { readonly isDrawing: boolean },
 ): XmlHandler {
   const names: string[] = [];
   let text = '';
-  function writeValue(label: string, raw: string, isText = true): void {
+  function writeValue(label: string, raw: string, { isText = true } = {}): void {
     if (context.filesOnly) {
       for (const { type, bytes } of extractBase64(raw).files)
         if (type !== 'text/plain' || bytes.length >= SCANNED_TEXT_BYTES_MIN) onEmbedded(bytes);
@@ -63,7 +67,8 @@ function createDataHandler(
       endText();
       names.push(name);
       for (const [key, content] of Object.entries(attributes))
-        if (!/^(?:xmlns|xsi:)/.test(key)) writeValue(`${name} ${localName(key)}`, content, !isDrawing);
+        if (!/^(?:xmlns|xsi:)/.test(key))
+          writeValue(`${name} ${localName(key)}`, content, { isText: !isDrawing });
     },
     text(chunk) {
       text += chunk;

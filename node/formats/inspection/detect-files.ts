@@ -13,6 +13,8 @@ import type { DocumentPort } from './port.ts';
 const isContainer = (type: string): boolean =>
   type === 'application/x-ole-storage' || (isContainerType(type) && type !== 'message/rfc822');
 const NAME_CHARACTERS_MAX = 255;
+/** The start of uuencode, yEnc or a calendar, which can carry files. */
+const FILE_IN_TEXT = /^(?:begin(?:-base64)? +[0-7]{3,4} |=ybegin |BEGIN:VCALENDAR)/m;
 
 /** Rejects with the code `unavailable` if a container has to be opened and no process can read it. */
 export async function detectFiles(
@@ -33,9 +35,7 @@ export async function detectFiles(
     picture() {},
     reportUnknownCharset() {},
     longText(text) {
-      hasUnknown ||= /^(?:begin(?:-base64)? +[0-7]{3,4} |=ybegin |BEGIN:VCALENDAR)/m.test(
-        text.toString('latin1'),
-      );
+      hasUnknown ||= FILE_IN_TEXT.test(text.toString('latin1'));
     },
     reportUnreadable(cause) {
       hasUnknown ||= cause !== 'encrypted' && cause !== 'no-text';

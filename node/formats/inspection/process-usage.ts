@@ -1,6 +1,11 @@
 /** Measures a child process from outside, so that its limits hold whatever it does. */
 import { readFileSync, writeFileSync } from 'node:fs';
 
+/** proc_pid_stat(5): the positions of `utime` and `stime` after the command name. They count clock ticks. */
+const USER_TIME_FIELD = 11;
+const SYSTEM_TIME_FIELD = 12;
+const TICK_MS = 10;
+
 /** Measures the processor time that a process uses from now on, or the elapsed time if the system has no `/proc`. */
 export function startCpuClock(pid: number | undefined): () => number {
   const startMs = performance.now();
@@ -14,12 +19,11 @@ export function startCpuClock(pid: number | undefined): () => number {
   };
 }
 
-/** proc_pid_stat(5): `utime` and `stime`, in hundredths of a second. */
 function readCpuTimeMs(pid: number | undefined): number | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return (Number(fields[11]) + Number(fields[12])) * 10;
+    return (Number(fields[USER_TIME_FIELD]) + Number(fields[SYSTEM_TIME_FIELD])) * TICK_MS;
   } catch {
     return null;
   }

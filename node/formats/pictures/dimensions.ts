@@ -11,7 +11,8 @@ export const PIXELS_MAX = 16_000_000;
 
 export const PNM_HEADER = /^P(?:(4)\s+(\d+)\s+(\d+)|([56])\s+(\d+)\s+(\d+)\s+255)\s/;
 const HEAD_BYTES = 64;
-const TIFF = { widthTag: 256, heightTag: 257, short: 3 };
+const JPEG = { markerPrefix: 0xff, firstFrameMarker: 0xc0, lastFrameMarker: 0xc3 };
+const TIFF = { littleEndianMark: 0x49, entryBytes: 12, widthTag: 256, heightTag: 257, short: 3 };
 
 export const countPixels = (size: Dimensions | null): number =>
   size === null ? 0 : size.width * size.height;
@@ -41,9 +42,11 @@ function readHeader(bytes: Buffer): Dimensions | null {
 
 /** ITU-T T.81 §B.2.2: the frame header follows the segments with tables and metadata. */
 function readJpegHeader(bytes: Buffer): Dimensions | null {
-  for (let offset = 2; bytes[offset] === 0xff; offset += 2 + bytes.readUInt16BE(offset + 2))
-    if (bytes[offset + 1]! >= 0xc0 && bytes[offset + 1]! <= 0xc3)
+  for (let offset = 2; bytes[offset] === JPEG.markerPrefix; offset += 2 + bytes.readUInt16BE(offset + 2)) {
+    const marker = bytes[offset + 1]!;
+    if (marker >= JPEG.firstFrameMarker && marker <= JPEG.lastFrameMarker)
       return { width: bytes.readUInt16BE(offset + 7), height: bytes.readUInt16BE(offset + 5) };
+  }
   return null;
 }
 
@@ -59,12 +62,13 @@ function readWebpHeader(bytes: Buffer, chunk: string): Dimensions {
 /** TIFF 6.0 §2: the first directory. A size is a SHORT or a LONG. */
 function readTiffHeader(bytes: Buffer): Dimensions {
   const read = (offset: number, size: number): number =>
-    bytes[0] === 0x49 ? bytes.readUIntLE(offset, size) : bytes.readUIntBE(offset, size);
+    bytes[0] === TIFF.littleEndianMark ? bytes.readUIntLE(offset, size) : bytes.readUIntBE(offset, size);
   const directory = read(4, 4);
   const tags = new Map<number, number>();
   for (let entry = 0; entry < read(directory, 2); entry += 1) {
-    const offset = directory + 2 + entry * 12;
-    tags.set(read(offset, 2), read(offset + 8, read(offset + 2, 2) === TIFF.short ? 2 : 4));
+    const offset = directory + 2 + entry * TIFF.entryBytes;
+    const valueBytes = read(offset + 2, 2) === TIFF.short ? 2 : 4;
+    tags.set(read(offset, 2), read(offset + 8, valueBytes));
   }
   return { width: tags.get(TIFF.widthTag) ?? 0, height: tags.get(TIFF.heightTag) ?? 0 };
 }

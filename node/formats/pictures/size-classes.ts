@@ -8,6 +8,9 @@ const RULE_SIDE_MAX = 4;
 const PAGE = { shortSideMin: 560, longSideMin: 780, bannerRatioMin: 1.85, bannerHeightMax: 1000 };
 /** The proportions of US Letter and of the A series. */
 const PAPER_RATIOS = [11 / 8.5, Math.SQRT2];
+const PAPER_RATIO_TOLERANCE = 0.02;
+/** Width to height. */
+const UPRIGHT_RATIO_MAX = 0.85;
 const LOGO_PIXELS_MAX = 512 * 512;
 /** The largest picture that is accepted in a document without being decoded. A screenshot of a few rows is larger. */
 export const SMALL_LOGO_PIXELS_MAX = 300 * 100;
@@ -34,7 +37,9 @@ export function isPageSized(size: Dimensions | null): boolean {
 export function isShapedLikePage(size: Dimensions | null): boolean {
   if (size === null || !isPageSized(size)) return false;
   const ratio = size.width / size.height;
-  return ratio < 0.85 || PAPER_RATIOS.some((paper) => Math.abs(ratio - paper) < 0.02);
+  return (
+    ratio < UPRIGHT_RATIO_MAX || PAPER_RATIOS.some((paper) => Math.abs(ratio - paper) < PAPER_RATIO_TOLERANCE)
+  );
 }
 
 export function isLogoSized({ width, height }: Dimensions): boolean {

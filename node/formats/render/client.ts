@@ -11,12 +11,15 @@ import type { PrintPages, RenderPort } from './port.ts';
 
 /** The limit for HTML and images, so that they fit in one frame. */
 const REQUEST_BYTES_MAX = FRAME_BYTES_MAX / 2;
+/** In UTF-8, for each UTF-16 code unit. */
+const BYTES_PER_CHAR_MAX = 3;
+const ERROR_CHARS_MAX = 100;
 
 export function createRenderClient(layout: Layout): PrintPages {
   const ipc = createIpcClient<RenderPort>(layout.renderSocket);
   return async (request) => {
     const pictureBytes = request.pictures.reduce((sum, { octets }) => sum + octets.length, 0);
-    const sizeBytes = request.html.length * 3 + pictureBytes;
+    const sizeBytes = request.html.length * BYTES_PER_CHAR_MAX + pictureBytes;
     if (sizeBytes > REQUEST_BYTES_MAX) return { kind: 'failed', reason: 'too large for a browser' };
     try {
       const result = await ipc.call('print', request);
@@ -27,7 +30,10 @@ export function createRenderClient(layout: Layout): PrintPages {
         ? { kind: 'printed', pages: pages.data, scale: result.scale }
         : { kind: 'failed', reason: 'unusable pages' };
     } catch (error) {
-      return { kind: 'failed', reason: `render process: ${(error as Error).message.slice(0, 100)}` };
+      return {
+        kind: 'failed',
+        reason: `render process: ${(error as Error).message.slice(0, ERROR_CHARS_MAX)}`,
+      };
     }
   };
 }

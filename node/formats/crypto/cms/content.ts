@@ -1,6 +1,6 @@
 /**
  * Chunked content of known size. CMS layers consume and produce it, so they can be nested without holding a whole
- * message in memory. `Octets` from domain/mail satisfies this interface.
+ * message in memory. `Octets` from domain/formats/mime satisfies this interface.
  */
 export interface Content {
   readonly sizeBytes: number;

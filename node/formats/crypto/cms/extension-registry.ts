@@ -1,6 +1,7 @@
 /**
- * Content ciphers added by extensions (node/formats/extensions/extension.ts), registered before the first message. They
- * are announced to partners, accepted on receipt, and used for recipients that announce no standard cipher.
+ * The content ciphers and algorithm profiles that extensions add (node/formats/extensions/extension.ts), registered before
+ * the first message. The ciphers are announced to partners, accepted on receipt, and used for recipients that announce no
+ * standard cipher.
  */
 import type { Cipheriv, DecipherGCM } from 'node:crypto';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -29,8 +30,6 @@ export const addCipher = (cipher: ExtensionCipher): void => void ciphersByOid.se
 export const findExtensionCipher = (oid: string): ExtensionCipher | null => ciphersByOid.get(oid) ?? null;
 
 export const listExtensionCiphers = (): readonly ExtensionCipher[] => [...ciphersByOid.values()];
-
-// Profiles that an extension has added (node/formats/extensions/extension.ts).
 
 const profilesByName = new Map<string, readonly AlgorithmIdentifier[]>();
 

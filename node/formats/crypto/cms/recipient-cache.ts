@@ -24,10 +24,10 @@ const toBinaryString = (octets: Uint8Array): string => Buffer.from(octets).toStr
  * recipient.
  */
 export function createEntryFinder(entries: readonly Uint8Array[]): EntryFinder {
-  let positions: Map<string | null, number[]> | null = null;
+  let lazyIndex: Map<string | null, number[]> | undefined;
   return (keys) => {
-    const index = positions ?? indexByRecipientId(entries);
-    positions = index;
+    lazyIndex ??= indexByRecipientId(entries);
+    const index = lazyIndex;
     const recipientIds = keys.flatMap(({ certificate }) =>
       [certificate.serialOctets, ...candidateKeyIds(certificate)].map(toBinaryString),
     );
@@ -49,10 +49,9 @@ function indexByRecipientId(entries: readonly Uint8Array[]): Map<string | null, 
 
 /** Serial numbers or key identifiers. Null marks an entry that affects every recipient, because it is malformed or unsupported. */
 function readRecipientIds(entry: Uint8Array): (string | null)[] {
-  const recipientIds = readOrNull(() => (isDiffieHellman(entry) ? null : readRecipientIdentifiers(entry)));
-  return (
-    recipientIds?.map((recipientId) =>
-      toBinaryString('serial' in recipientId ? recipientId.serial : recipientId.keyId),
-    ) ?? [null]
+  const identifiers = readOrNull(() => (isDiffieHellman(entry) ? null : readRecipientIdentifiers(entry)));
+  if (!identifiers) return [null];
+  return identifiers.map((identifier) =>
+    toBinaryString('serial' in identifier ? identifier.serial : identifier.keyId),
   );
 }

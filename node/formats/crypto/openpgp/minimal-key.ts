@@ -3,6 +3,7 @@
  * user id, one subkey, and the newest signature over each of them.
  */
 import { LRUCache } from 'lru-cache';
+import type { Key } from 'openpgp';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseKeyCached, validationTime } from './key-cache.ts';
 import { joinParts, type KeyPart, splitKeyParts, verifySelfSignature } from './key-parts.ts';
@@ -52,17 +53,23 @@ async function buildMinimalKey(
   const [primary, ...others] = splitKeyParts(publicKey);
   const bound: KeyPart[] = [];
   for (const part of others.filter(isNeeded)) {
-    let newest: { readonly octets: Uint8Array; readonly createdAtMs: number } | null = null;
-    for (const octets of part.signatures) {
-      const selfSignature = await verifySelfSignature(key, part, octets, date);
-      if (selfSignature?.isBinding && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
-        newest = { octets, createdAtMs: selfSignature.createdAtMs };
-    }
-    if (newest) bound.push({ ...part, signatures: [newest.octets] });
+    const binding = await findNewestBinding(key, part, date);
+    if (binding) bound.push({ ...part, signatures: [binding] });
   }
   const userId = bound.find(({ tag }) => tag === TAG.userId);
   const subkey = bound.find(({ tag }) => tag === TAG.publicSubkey);
   return primary && userId && subkey ? joinParts([{ ...primary, signatures: [] }, userId, subkey]) : null;
+}
+
+/** The newest valid self-signature that binds the part to the key. */
+async function findNewestBinding(key: Key, part: KeyPart, date: Date): Promise<Uint8Array | null> {
+  let newest: { readonly octets: Uint8Array; readonly createdAtMs: number } | null = null;
+  for (const octets of part.signatures) {
+    const selfSignature = await verifySelfSignature(key, part, octets, date);
+    if (selfSignature?.isBinding && selfSignature.createdAtMs >= (newest?.createdAtMs ?? 0))
+      newest = { octets, createdAtMs: selfSignature.createdAtMs };
+  }
+  return newest?.octets ?? null;
 }
 
 const hasBody = (packet: object, body: Uint8Array): boolean =>

@@ -21,13 +21,15 @@ const CURVES: Readonly<Record<string, { name: string; oid: string; kdf: readonly
 };
 const NATIVE_POINT = 0x40;
 const UNCOMPRESSED = 0x04;
+const KEY_VERSION = 4;
+/** §5.5.5.6: the size of the KDF parameters, and a reserved octet. */
+const KDF_PREFIX = [3, 1];
 
 const base64Url = (octets: Uint8Array): string => Buffer.from(octets).toString('base64url');
 
 /** Null for other algorithms. With `point`, returns that point on the key's curve, or null if it is invalid. */
 export function toPublicKeyObject(key: AnyKeyPacket, point?: Uint8Array): KeyObject | null {
-  const { n, e, Q } = key.publicParams as { n?: Uint8Array; e?: Uint8Array; Q?: Uint8Array };
-  const jwk = n && e ? { kty: 'RSA', n: base64Url(n), e: base64Url(e) } : Q && pointToJwk(key, point ?? Q);
+  const jwk = toJwk(key, point);
   try {
     return jwk ? createPublicKey({ key: jwk, format: 'jwk' }) : null;
   } catch {
@@ -38,7 +40,15 @@ export function toPublicKeyObject(key: AnyKeyPacket, point?: Uint8Array): KeyObj
 /** The primary key and each subkey of a transferable public key. Only version 4 keys are stored in tokens. */
 export async function extractPublicKeyObjects(publicKey: Uint8Array): Promise<(KeyObject | null)[]> {
   const parts = (await parseKeyCached(publicKey)).getKeys();
-  return parts.map(({ keyPacket }) => (keyPacket.version === 4 ? toPublicKeyObject(keyPacket) : null));
+  return parts.map(({ keyPacket }) =>
+    keyPacket.version === KEY_VERSION ? toPublicKeyObject(keyPacket) : null,
+  );
+}
+
+function toJwk(key: AnyKeyPacket, point: Uint8Array | undefined): JsonWebKey | null {
+  const { n, e, Q } = key.publicParams as { n?: Uint8Array; e?: Uint8Array; Q?: Uint8Array };
+  if (n && e) return { kty: 'RSA', n: base64Url(n), e: base64Url(e) };
+  return Q ? pointToJwk(key, point ?? Q) : null;
 }
 
 function pointToJwk(key: AnyKeyPacket, point: Uint8Array): JsonWebKey | null {
@@ -57,7 +67,7 @@ export function keyPacketBody(key: KeyObject, use: 'sign' | 'encrypt', createdMs
   const { n, e, crv = '', x, y } = key.export({ format: 'jwk' });
   const decode = (text = ''): Buffer => Buffer.from(text, 'base64url');
   const head = (algorithm: number): Buffer =>
-    Buffer.concat([Buffer.of(4), encodeSeconds(createdMs), Buffer.of(algorithm)]);
+    Buffer.concat([Buffer.of(KEY_VERSION), encodeSeconds(createdMs), Buffer.of(algorithm)]);
   const curve = CURVES[crv];
   if (!curve)
     return Buffer.concat([head(enums.publicKey.rsaEncryptSign), encodeMpi(decode(n)), encodeMpi(decode(e))]);
@@ -65,6 +75,6 @@ export function keyPacketBody(key: KeyObject, use: 'sign' | 'encrypt', createdMs
   const point = encodeMpi(Buffer.concat([Buffer.of(y ? UNCOMPRESSED : NATIVE_POINT), decode(x), decode(y)]));
   const fields = [Buffer.of(oid.length), oid, point];
   if (use === 'encrypt')
-    return Buffer.concat([head(enums.publicKey.ecdh), ...fields, Buffer.of(3, 1, ...curve.kdf)]);
+    return Buffer.concat([head(enums.publicKey.ecdh), ...fields, Buffer.of(...KDF_PREFIX, ...curve.kdf)]);
   return Buffer.concat([head(y ? enums.publicKey.ecdsa : enums.publicKey.eddsaLegacy), ...fields]);
 }

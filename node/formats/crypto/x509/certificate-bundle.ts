@@ -43,9 +43,9 @@ function readP7bEntries(octets: Uint8Array): Uint8Array[] {
     const contentInfo = readBer(octets, TAG.sequence).children();
     if (contentInfo.oid() !== OID.signedData) throw new X509Error('malformed', 'P7B without certificates');
     const signedData = contentInfo.next().children().sequence();
-    signedData.next(TAG.integer);
-    signedData.next(TAG.set);
-    signedData.next(TAG.sequence);
+    signedData.next(TAG.integer); // Version
+    signedData.next(TAG.set); // Digest algorithms
+    signedData.next(TAG.sequence); // Encapsulated content
     const certificates = signedData.optionalContext(0)?.children();
     const found: Uint8Array[] = [];
     while (certificates && !certificates.atEnd) {
