@@ -21,17 +21,19 @@ export const NOTHING_FOUND: ContentFinding = { counts: {}, unreadable: [] };
 
 /** `forms` are the results for several forms of one message, so the highest count is used. */
 export function toContentFinding(forms: readonly Inspection[]): ContentFinding {
-  const counts: Partial<Record<CountKey, number>> = {};
-  for (const form of forms) {
-    const places = Object.values(form.counts);
-    for (const key of places.flatMap(Object.keys) as CountKey[])
-      counts[key] = Math.max(
-        counts[key] ?? 0,
-        places.reduce((sum, place) => sum + (place[key] ?? 0), 0),
-      );
-  }
-  const causes = forms.flatMap(({ unreadable }) => unreadable.map(({ cause }) => cause));
-  return { counts, unreadable: [...new Set(causes)] };
+  return mergeFindings(
+    forms.map(({ counts, unreadable }) => ({
+      counts: sumCounts(Object.values(counts)),
+      unreadable: unreadable.map(({ cause }) => cause),
+    })),
+  );
+}
+
+function sumCounts(places: readonly ContentCounts[]): ContentCounts {
+  const sums: Partial<Record<CountKey, number>> = {};
+  for (const place of places)
+    for (const key of Object.keys(place) as CountKey[]) sums[key] = (sums[key] ?? 0) + (place[key] ?? 0);
+  return sums;
 }
 
 /** The searches may have found the same values, so the highest count is used. */

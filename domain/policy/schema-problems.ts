@@ -31,14 +31,25 @@ export function schemaProblems(
   const path = [...parentPath, ...issue.path];
   const value = valueAt(input, path);
   const problem = (cause: Reason): RuleSetProblem[] => [problemAt(path.join('.'), cause)];
-  const last = path.at(-1);
-  if (last === 'otherwise' && (value === undefined || value === null))
+  if (path.at(-1) === 'otherwise' && (value === undefined || value === null))
     return problem(reason('problem.otherwiseMissing'));
   if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number')
     return problem(reason('problem.empty'));
   if (issue.code === 'invalid_format' && issue.message === EMAIL_EXPECTED)
     return problem(reason('problem.emailExpected'));
   if (issue.code !== 'invalid_union' || value === undefined) return problem(valueProblem(issue, value));
+  return unionProblems(issue, input, path);
+}
+
+/** The schema reports an error for every member of a union. Reports only those of the member that the author intended. */
+function unionProblems(
+  issue: z.core.$ZodIssueInvalidUnion,
+  input: unknown,
+  path: readonly PropertyKey[],
+): RuleSetProblem[] {
+  const value = valueAt(input, path);
+  const problem = (cause: Reason): RuleSetProblem[] => [problemAt(path.join('.'), cause)];
+  const last = path.at(-1);
   if (last === 'do') return problem(reason('problem.unknownAction', { name: String(value) }));
   if (last === 'sender' || last === 'recipient') return problem(reason('problem.addressesExpected'));
   const asText = issue.errors.find(([error]) => error?.path.length === 0 && expectsString(error));
@@ -47,6 +58,7 @@ export function schemaProblems(
     const intended = Array.isArray(value) && asList ? asList : asText;
     return intended.flatMap((inner) => schemaProblems(inner, input, path));
   }
+  // Any other union is a condition, which has exactly one key.
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     return problem(reason('problem.conditionExpected'));
   const [first, second] = Object.keys(value);

@@ -203,13 +203,12 @@ function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
     return { ...NOT_SENT, obstacles: findObstacles(steps, EFFECTS[encryption.failureAction]) };
   const { method } = encryption;
   const [linkFiles] = findActions([pass], 'linkFiles');
-  const { choice: files, reasons: fileSteps } = chooseAttachmentHandling(
-    linkFiles,
-    method,
-    SAMPLE_MESSAGE,
+  const { choice: files, reasons: fileSteps } = chooseAttachmentHandling(linkFiles, {
+    encryption: method,
+    mail: SAMPLE_MESSAGE,
     recipient,
-    pass.deliverTo ?? NEW_RECIPIENT,
-  );
+    deliverTo: pass.deliverTo ?? NEW_RECIPIENT,
+  });
   const linked = 'isLinked' in files && files.isLinked ? files : null;
   const mailbox = method === 'webmail' ? encryption : linked;
   const [sign] = findActions([pass], 'sign');

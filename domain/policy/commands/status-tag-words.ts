@@ -35,6 +35,7 @@ export const FOREIGN_KEYWORD = '{foreign keyword}';
 const REPLY_PREFIX = /(?:^|[\s\]])(?:re|fwd?|aw|wg|antw|doorst|tr|réf?|sv|vs)(?:\[\d+\])? ?:/iu;
 
 const BRACED_WORD = /[{｛][^{}｛｝]{1,60}[}｝] ?/gu;
+const BRACKETED_TAG = /[[［]([^[\]［］]{1,200})[\]］]/gu;
 
 /** Adds `TYPED_TAG`, `FOREIGN_KEYWORD` and `IN_REPLY` to the `words` of a subject if they apply. */
 export function withContextWords(
@@ -45,13 +46,10 @@ export function withContextWords(
 ): readonly string[] {
   // Some forms count only at the start or the end of the subject, where a command such as `{proof}` must not hide them.
   const variants = [...new Set([subject, subject.replace(BRACED_WORD, '').trim()])];
-  const all = [
-    ...words,
-    ...(variants.some((variant) => hasTypedTag(words, variant, isReply)) ? [TYPED_TAG] : []),
-    ...(variants.some(hasForeignKeyword) || impliesProtection(subject, passwordCommands)
-      ? [FOREIGN_KEYWORD]
-      : []),
-  ];
+  const all = [...words];
+  if (variants.some((variant) => hasTypedTag(words, variant, isReply))) all.push(TYPED_TAG);
+  if (variants.some(hasForeignKeyword) || impliesProtection(subject, passwordCommands))
+    all.push(FOREIGN_KEYWORD);
   // Any prefix counts, such as `Automatic reply:`, and a mail server or ticket system may have put its own tag first.
   const isInherited = words.length > 0 && /[:：]/.test(subject.slice(0, subject.lastIndexOf('[')));
   return isReply && isInherited ? [...all, IN_REPLY] : all;
@@ -59,7 +57,7 @@ export function withContextWords(
 
 function hasTypedTag(words: readonly string[], subject: string, isReply: boolean): boolean {
   if (!words.some((word) => ENCRYPTED_WORDS.has(word))) return false;
-  return [...subject.matchAll(/[[［]([^[\]［］]{1,200})[\]］]/gu)].some(({ 0: tag, 1: text = '', index }) => {
+  return [...subject.matchAll(BRACKETED_TAG)].some(({ 0: tag, 1: text = '', index }) => {
     const items = text.split(',').map(toBracketedWord);
     if (!items.some((item) => ENCRYPTED_WORDS.has(item))) return false;
     // Nobody types `[encrypted, signature valid]`.

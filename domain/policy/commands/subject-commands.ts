@@ -42,33 +42,59 @@ export function commandFacts(
 
 function matchCommands(words: readonly string[], commands: Commands): Set<string> {
   if (words.length === 0) return new Set();
-  const subjectWords = new Set(words);
   const defined = new Set(Object.values(commands).flat());
-  // The markers describe the subject and are not words of it, so they are taken out.
-  const isReply = subjectWords.delete(IN_REPLY);
-  const hasForeignMarker = subjectWords.delete(FOREIGN_KEYWORD);
-  // A keyword such as `#encrypt` keeps the meaning that the rule set gives it.
-  const isForeign =
-    hasForeignMarker &&
-    ![...defined].some((word) => word.startsWith('#') && subjectWords.has(word) && hasForeignKeyword(word));
-  const unknown = [...subjectWords].filter((word) => !defined.has(word) && !STATUS_TAG_WORDS.has(word));
-  // In a reply, a word such as `[Secure Message]` is usually the other side's tag. The reply is encrypted, not bounced.
   const secureWords = commands[SECURE] ?? [];
-  if (isReply && unknown.some((word) => word.startsWith('[') && isMisspelling(word, secureWords)))
-    subjectWords.add(secureWords[0]!);
-  const isTagCommand = words.some((word) => defined.has(word) && STATUS_TAG_WORDS.has(word));
-  const isMistyped = (name: string | null): boolean => {
-    const correct = name !== null && Object.hasOwn(commands, name) ? (commands[name] ?? []) : [];
-    if (correct.length === 0 || correct.some((word) => subjectWords.has(word))) return false;
-    return unknown.some((word) => (word === TYPED_TAG ? !isTagCommand : isMisspelling(word, correct)));
-  };
+  const subject = classifyWords(words, defined, secureWords);
+  const isMistyped = (name: string | null): boolean =>
+    name !== null && Object.hasOwn(commands, name) && hasOnlyMisspelling(subject, commands[name] ?? []);
   const matched = Object.entries(commands).filter(([, expected]) =>
-    expected.some((word) => subjectWords.has(word) || isMistyped(typoTarget(word))),
+    expected.some((word) => subject.words.has(word) || isMistyped(typoTarget(word))),
   );
   const matchedNames = new Set(matched.map(([command]) => command));
   // The templates of release 0.2.0 have no rule for misspellings.
   if (!defined.has(`${TYPO_PREFIX}${SECURE}`) && isMistyped(SECURE)) matchedNames.add(SECURE);
   // Not bounced: a reply may have inherited the keyword, or a later rule may offer it with `subjectContains`.
-  if (isForeign && secureWords.length > 0 && !isMistyped(SECURE)) matchedNames.add(SECURE);
+  if (subject.isForeign && secureWords.length > 0 && !isMistyped(SECURE)) matchedNames.add(SECURE);
   return matchedNames;
+}
+
+interface ClassifiedWords {
+  readonly words: ReadonlySet<string>;
+  /** The words that are neither a command nor a status tag. */
+  readonly unknown: readonly string[];
+  /** The subject has another product's keyword, which the rule set does not define. */
+  readonly isForeign: boolean;
+  /** The subject has a status tag that the rule set defines as a command. */
+  readonly hasTagCommand: boolean;
+}
+
+/** `defined` has the words of all commands. */
+function classifyWords(
+  candidates: readonly string[],
+  defined: ReadonlySet<string>,
+  secureWords: readonly string[],
+): ClassifiedWords {
+  const words = new Set(candidates);
+  // The markers describe the subject and are not words of it, so they are taken out.
+  const isReply = words.delete(IN_REPLY);
+  const hasForeignMarker = words.delete(FOREIGN_KEYWORD);
+  // A keyword such as `#encrypt` keeps the meaning that the rule set gives it.
+  const isForeign =
+    hasForeignMarker &&
+    ![...defined].some((word) => word.startsWith('#') && words.has(word) && hasForeignKeyword(word));
+  const unknown = [...words].filter((word) => !defined.has(word) && !STATUS_TAG_WORDS.has(word));
+  // In a reply, a word such as `[Secure Message]` is usually the other side's tag. The reply is encrypted, not bounced.
+  if (isReply && unknown.some((word) => word.startsWith('[') && isMisspelling(word, secureWords)))
+    words.add(secureWords[0]!);
+  const hasTagCommand = candidates.some((word) => defined.has(word) && STATUS_TAG_WORDS.has(word));
+  return { words, unknown, isForeign, hasTagCommand };
+}
+
+/** Whether the subject has a misspelling of a command's words, and none of the `correct` ones. */
+function hasOnlyMisspelling(
+  { words, unknown, hasTagCommand }: ClassifiedWords,
+  correct: readonly string[],
+): boolean {
+  if (correct.length === 0 || correct.some((word) => words.has(word))) return false;
+  return unknown.some((word) => (word === TYPED_TAG ? !hasTagCommand : isMisspelling(word, correct)));
 }

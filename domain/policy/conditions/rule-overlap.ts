@@ -21,6 +21,7 @@ const isGeneralKind = (condition: SingleCondition): boolean =>
 /** Whether the condition is generic, like `isBounce: false`, rather than about specific addresses or content. */
 function isGeneral(condition: Condition): boolean {
   if (flattenConditions(condition).every(isGeneralKind)) return true;
+  // A condition has a single key. It is also generic if it only says that some flag is not set.
   return 'not' in condition
     ? Object.values(condition.not)[0] === true
     : Object.values(condition)[0] === false;

@@ -1,4 +1,5 @@
 /** How the emails about a protected message are signed: its notification, and invitations, reminders and codes. */
+import type { Action } from '../actions.ts';
 import type { SignMethod } from '../facts.ts';
 import { isEnforced } from '../rules/rule.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
@@ -23,18 +24,17 @@ export function findNoticeSigning(
   const signatures = (ruleSet?.rules ?? [])
     .filter(isEnforced)
     .flatMap(({ passes }) => passes)
-    .filter(({ actions }) =>
-      actions.some((action) =>
-        action.do === 'encrypt'
-          ? action.methods.includes(delivery)
-          : action.do === 'linkFiles' && delivery === 'webmail',
-      ),
-    )
+    .filter(({ actions }) => actions.some((action) => deliversBy(action, delivery)))
     .map(({ actions }) => actions.find((action) => action.do === 'sign'));
   const [first] = signatures;
   if (!first || signatures.includes(undefined)) return undefined;
   const onlyIfTrusted = signatures.some((signature) => signature?.onlyIfTrusted);
   return { method: first.method ?? 'smime', signAs: first.as, onlyIfTrusted: onlyIfTrusted || undefined };
+}
+
+function deliversBy(action: Action, delivery: 'webmail' | 'pdf'): boolean {
+  if (action.do === 'encrypt') return action.methods.includes(delivery);
+  return action.do === 'linkFiles' && delivery === 'webmail';
 }
 
 /** The recipient of such a copy may get a notification or an invitation. */

@@ -40,10 +40,16 @@ function planDelegateCopies(delegate: DelegateFacts, context: PlanContext): Copy
   const delegatePlan = planByRules({ ...context, recipient: asDelegate(recipient, delegate) });
   if (delegatePlan.end.kind !== 'delivered') return reason('cause.noDelegateKey');
   const copies = delegatePlan.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
-  const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
-  const readable = copies.filter(({ untouched, decrypt }) => !(decrypt && !untouched ? opened : asItCame));
+  const readable = copies.filter((copy) => !staysEncrypted(copy, recipient));
   if (readable.length === 0) return reason('cause.onlyRecipientDecrypts');
   return readable.map((copy) => ({ ...copy, deliverTo: delegate.address, deputyFor: recipient.address }));
+}
+
+/** Whether the copy has content that only the absent user can decrypt. */
+function staysEncrypted({ decrypt, untouched }: Copy, { closed }: RecipientFacts): boolean {
+  if (!closed) return false;
+  const isDecrypted = decrypt && !untouched;
+  return isDecrypted ? closed.opened : closed.asItCame;
 }
 
 /** The absent user's facts, with the delegate's keys. */

@@ -10,37 +10,30 @@ import { requestedKeyKinds } from '../commands/key-commands.ts';
 import type { SignMethod } from '../facts.ts';
 import { methodName, reason } from '../reasons.ts';
 import type { PlanContext } from './context.ts';
-import type { Copy, RecipientPlan } from './plan.ts';
+import { type Copy, type RecipientPlan, withReasons } from './plan.ts';
 
 export function planKeys(plan: RecipientPlan, { mail, recipient }: PlanContext): RecipientPlan {
   const byCommand = recipient.isOurs ? [] : requestedKeyKinds(mail.commands);
   const byRule = plan.copies.flatMap(({ keys = [] }) => keys);
   const kinds = [...new Set([...byCommand, ...byRule])];
   if (kinds.length === 0) return plan;
-  const reasons = [...plan.reasons];
-  const basePlan = { ...plan, reasons, copies: plan.copies.map(withoutKeys) };
-  if (mail.author === null) {
-    reasons.push(reason('step.keysNotAttached', { cause: mail.whyNotOurs }));
-    return basePlan;
-  }
-  const methods = kinds.map(methodName);
-  const sendSeparately = (): RecipientPlan => {
-    reasons.push(reason('step.keysSeparate', { methods }));
-    return { ...basePlan, keysApart: kinds };
-  };
+  const basePlan = { ...plan, copies: plan.copies.map(withoutKeys) };
+  if (mail.author === null)
+    return withReasons(basePlan, reason('step.keysNotAttached', { cause: mail.whyNotOurs }));
   if (plan.end.kind !== 'delivered')
-    return isStoppedForMissingKey(plan.end) ? markOnlyKeysSent(sendSeparately()) : basePlan;
+    return isStoppedForMissingKey(plan.end) ? markOnlyKeysSent(withSeparateKeys(basePlan, kinds)) : basePlan;
   const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
-  if (mail.isSealed || mail.isCalendar) return plan.copies.some(isForRecipient) ? sendSeparately() : basePlan;
   const copies = plan.copies.map((copy): Copy => {
     const keys = isForRecipient(copy) && !copy.untouched ? kinds : copy.keys;
     return keys ? { ...copy, keys } : copy;
   });
-  if (!copies.some((copy) => copy.keys))
-    return plan.copies.some(isForRecipient) ? sendSeparately() : basePlan;
-  reasons.push(reason('step.keysAttached', { methods }));
-  return { ...basePlan, copies };
+  const canAttach = !mail.isSealed && !mail.isCalendar && copies.some((copy) => copy.keys);
+  if (!canAttach) return plan.copies.some(isForRecipient) ? withSeparateKeys(basePlan, kinds) : basePlan;
+  return withReasons({ ...plan, copies }, reason('step.keysAttached', { methods: kinds.map(methodName) }));
 }
+
+const withSeparateKeys = (plan: RecipientPlan, kinds: SignMethod[]): RecipientPlan =>
+  withReasons({ ...plan, keysApart: kinds }, reason('step.keysSeparate', { methods: kinds.map(methodName) }));
 
 function withoutKeys({ keys: _, ...copy }: Copy): Copy {
   return copy;

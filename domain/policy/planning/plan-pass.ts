@@ -103,13 +103,12 @@ function planProtectedCopy(
   const encryption = chooseEncryption(pass, mail, recipient, reasons);
   if ('failureAction' in encryption) return { end: missingKeyDisposition(encryption, mail) };
   const { method } = encryption;
-  const { choice: files, reasons: fileReasons } = chooseAttachmentHandling(
-    findAction(pass, 'linkFiles'),
-    method,
+  const { choice: files, reasons: fileReasons } = chooseAttachmentHandling(findAction(pass, 'linkFiles'), {
+    encryption: method,
     mail,
     recipient,
     deliverTo,
-  );
+  });
   reasons.push(...fileReasons);
   if ('failureAction' in files) return { end: missingMailboxDisposition(files, mail) };
   const signature = planSignature(findAction(pass, 'sign'), method, mail, recipient, reasons);

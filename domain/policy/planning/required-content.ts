@@ -26,14 +26,7 @@ export const requiredSearches: SearchFinder = (ruleSet, mail, recipient, overrid
 
 const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) => {
   if (!ruleSet.testsContent || getDirection(mail.zone, recipient.isOurs) === 'relay') return [];
-  const { failedLookups, absent } = recipient;
-  const variants = [recipient, ...(failedLookups || absent ? [withKeysAssumed(recipient)] : [])].flatMap(
-    (variant) => [
-      variant,
-      ...(variant.absent?.readers ?? []).map((delegate) => asDelegate(variant, delegate)),
-    ],
-  );
-  return variants.flatMap((facts) => {
+  return recipientVariants(recipient).flatMap((facts) => {
     const searchesFor = (variant: MailFacts): ContentSearch[] =>
       filterMissing(findCandidateRules(ruleSet, variant, facts, overriddenRules).undecidedSearches, facts);
     const searches = searchesFor(mail);
@@ -46,6 +39,16 @@ const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules
     return mayIgnoreCommands ? [...new Set([...searches, ...searchesFor(omitCommands(mail))])] : searches;
   });
 };
+
+/** The recipient's facts as they are and with keys assumed, each followed by the facts of the delegates. */
+function recipientVariants(recipient: RecipientFacts): RecipientFacts[] {
+  const { failedLookups, absent } = recipient;
+  const variants = failedLookups || absent ? [recipient, withKeysAssumed(recipient)] : [recipient];
+  return variants.flatMap((variant) => {
+    const delegates = variant.absent?.readers ?? [];
+    return [variant, ...delegates.map((delegate) => asDelegate(variant, delegate))];
+  });
+}
 
 /** The missing searches of the monitor rules before `decidedBy`, the rule that applies. */
 export const monitorSearches = (

@@ -22,8 +22,8 @@ export function findForwardLoops(rules: readonly Rule[], lists: NamedLists): Rul
     for (const start of targets) {
       const hops = findLoop(start, direction, { rules, lists, indexesFor });
       const last = hops.at(-1);
-      if (!last || last.to !== start) continue;
-      const path = `rules.${last.rule}.passes.0.deliverTo`;
+      if (!last) continue;
+      const path = `rules.${last.ruleIndex}.passes.0.deliverTo`;
       const route = [start, ...hops.map(({ to }) => to)].join(' → ');
       problems.set(path, problemAt(path, reason('problem.loop', { route })));
     }
@@ -31,7 +31,7 @@ export function findForwardLoops(rules: readonly Rule[], lists: NamedLists): Rul
 }
 
 interface Hop {
-  readonly rule: number;
+  readonly ruleIndex: number;
   readonly to: string;
 }
 
@@ -48,7 +48,8 @@ interface IndexedRules {
 function findLoop(start: string, direction: Direction, { rules, lists, indexesFor }: IndexedRules): Hop[] {
   const hops: Hop[] = [];
   const seen = new Set<string>();
-  for (let address = start; !seen.has(address); ) {
+  let address = start;
+  while (!seen.has(address)) {
     seen.add(address);
     const known = { direction, recipient: { address, lists } };
     const canMatch = (index: number): boolean => partialMatch((rules[index] as Rule).when, known) !== 'never';
@@ -57,7 +58,7 @@ function findLoop(start: string, direction: Direction, { rules, lists, indexesFo
     if (!rule || !isForward(rule) || partialMatch(rule.when, known) !== 'always') return [];
     const [to] = redirectTargets(rule);
     if (to === undefined || to === address) return [];
-    hops.push({ rule: index, to });
+    hops.push({ ruleIndex: index, to });
     if (to === start) return hops;
     address = to;
   }

@@ -5,52 +5,70 @@
  */
 import type { Condition } from '../conditions/condition.ts';
 import { partialMatch } from '../conditions/partial-match.ts';
+import type { Direction } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
 import { DIRECTIONS } from './coverage.ts';
 import type { Rule } from './rule.ts';
 
-export function findShadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
-  /** For each direction, the first rule that matches all of its mail. */
-  const catchAll = new Map<string, Rule>();
-  /** Maps each conjunct to the earlier rules that contain it, which keeps the cost linear in the number of rules. */
-  const rulesByPart = new Map<string, number[]>();
-  const partsByRule = rules.map(({ when }) => conjunctKeys(when));
-  return rules.flatMap((rule, index) => {
-    const directions = DIRECTIONS.filter((direction) => partialMatch(rule.when, { direction }) !== 'never');
-    const catchAllRules = directions.map((direction) => catchAll.get(direction));
-    const byDirection = catchAllRules.every((earlier) => earlier !== undefined)
-      ? catchAllRules[0]
-      : undefined;
-    const parts = partsByRule[index]!;
-    const shadowingRule = byDirection ?? rules[findSubsumingRule(parts, partsByRule, rulesByPart)];
-    if (!rule.monitor && !isSkippable(rule)) {
-      for (const part of parts)
-        rulesByPart.set(part, [...(rulesByPart.get(part) ?? []), index].slice(0, RULES_PER_PART_MAX));
-      for (const direction of directions)
-        if (!catchAll.has(direction) && partialMatch(rule.when, { direction }) === 'always')
-          catchAll.set(direction, rule);
-    }
-    if (!shadowingRule) return [];
-    return [problemAt(`rules.${index}.when`, reason('problem.shadowed', { rule: shadowingRule.name }))];
-  });
+const RULES_PER_CONJUNCT_MAX = 200; // Nearly every rule has `direction: outgoing`; only the first ones are compared.
+
+interface AnalysedRule {
+  readonly rule: Rule;
+  readonly index: number;
+  /** The directions in which it may match. */
+  readonly directions: readonly Direction[];
+  readonly conjuncts: ReadonlySet<string>;
 }
 
-const RULES_PER_PART_MAX = 200; // Nearly every rule has `direction: outgoing`; only the first ones are compared.
+export function findShadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
+  const earlier = new EarlierRules();
+  const problems: RuleSetProblem[] = [];
+  for (const [index, rule] of rules.entries()) {
+    const directions = DIRECTIONS.filter((direction) => partialMatch(rule.when, { direction }) !== 'never');
+    const analysed = { rule, index, directions, conjuncts: conjunctKeys(rule.when) };
+    const shadowing = earlier.findCatchAll(analysed) ?? earlier.findSubsuming(analysed);
+    if (shadowing)
+      problems.push(problemAt(`rules.${index}.when`, reason('problem.shadowed', { rule: shadowing.name })));
+    if (!rule.monitor && !isSkippable(rule)) earlier.add(analysed);
+  }
+  return problems;
+}
 
-/** The index of the first rule whose conjuncts are all among `parts`, or -1. */
-function findSubsumingRule(
-  parts: ReadonlySet<string>,
-  partsByRule: readonly ReadonlySet<string>[],
-  rulesByPart: ReadonlyMap<string, readonly number[]>,
-): number {
-  const counts = new Map<number, number>();
-  for (const part of parts)
-    for (const index of rulesByPart.get(part) ?? []) counts.set(index, (counts.get(index) ?? 0) + 1);
-  const candidates = [...counts].flatMap(([index, count]) =>
-    count === partsByRule[index]!.size ? [index] : [],
-  );
-  return candidates.length === 0 ? -1 : Math.min(...candidates);
+/** The rules that can shadow later ones, indexed so that the cost is linear in the number of rules. */
+class EarlierRules {
+  /** For each direction, the first rule that matches all of its mail. */
+  readonly #catchAll = new Map<Direction, Rule>();
+  readonly #byConjunct = new Map<string, AnalysedRule[]>();
+
+  add(analysed: AnalysedRule): void {
+    const { rule, directions, conjuncts } = analysed;
+    for (const conjunct of conjuncts) {
+      const rules = this.#byConjunct.get(conjunct) ?? [];
+      if (rules.length < RULES_PER_CONJUNCT_MAX) this.#byConjunct.set(conjunct, [...rules, analysed]);
+    }
+    for (const direction of directions)
+      if (!this.#catchAll.has(direction) && partialMatch(rule.when, { direction }) === 'always')
+        this.#catchAll.set(direction, rule);
+  }
+
+  /** The catch-all rule of the first direction, provided that every direction has one. */
+  findCatchAll({ directions }: AnalysedRule): Rule | undefined {
+    const rules = directions.map((direction) => this.#catchAll.get(direction));
+    return rules.includes(undefined) ? undefined : rules[0];
+  }
+
+  /** The first rule whose conjuncts are all among these. */
+  findSubsuming({ conjuncts }: AnalysedRule): Rule | undefined {
+    const sharedCounts = new Map<AnalysedRule, number>();
+    for (const conjunct of conjuncts)
+      for (const other of this.#byConjunct.get(conjunct) ?? [])
+        sharedCounts.set(other, (sharedCounts.get(other) ?? 0) + 1);
+    const subsuming = [...sharedCounts.keys()].filter(
+      (other) => sharedCounts.get(other) === other.conjuncts.size,
+    );
+    return subsuming.sort((a, b) => a.index - b.index)[0]?.rule;
+  }
 }
 
 function conjunctKeys(condition: Condition): Set<string> {

@@ -41,34 +41,41 @@ export function planForwardings(
   const encryptsToClient =
     mail.zone === 'outside' ||
     pass.actions.some((candidate) => candidate.do === 'encrypt' && candidate.to === 'client');
+  const decrypts = pass.actions.some((candidate) => candidate.do === 'decrypt');
+  const { deliverTo: _, ...rest } = pass;
+  const applicable = pass.actions.filter(appliesToTargets);
   return canonicalAddresses(action?.to ?? []).map((address) => {
-    const targetFacts = factsByAddress?.get(address);
-    const recipient: RecipientFacts = {
-      address,
-      enrolled: false,
-      ...targetFacts,
-      isOurs: targetFacts?.isOurs === true && targetFacts.organisation === organisation,
-      possible: { smime: false, openpgp: false, ...targetFacts?.possible, pdf: false, webmail: false },
-      impossibleBecause: {
-        smime: UNKNOWN_ADDRESS,
-        openpgp: UNKNOWN_ADDRESS,
-        ...targetFacts?.impossibleBecause,
-        pdf: NO_PASSWORD,
-        webmail: NO_PASSWORD,
-      },
-      hasPdfPassword: false,
-      tls: NO_TLS,
-    };
-    const { deliverTo: _, ...rest } = pass;
-    const applicable = pass.actions.filter(appliesToTargets);
-    const actions =
-      recipient.isOurs && !encryptsToClient ? applicable.filter(isNotProtectionAction) : applicable;
-    const decrypts = pass.actions.some((candidate) => candidate.do === 'decrypt');
+    const recipient = toTargetFacts(address, factsByAddress?.get(address), organisation);
+    const needsProtection = !recipient.isOurs || encryptsToClient;
     return {
       address,
-      pass: { ...rest, actions },
+      pass: { ...rest, actions: needsProtection ? applicable : applicable.filter(isNotProtectionAction) },
       mail: decrypts || isPartlyEncrypted ? { ...mail, isEncrypted: false } : mail,
       recipient,
     };
   });
+}
+
+/** A forwarded message can be encrypted only with the target's own keys: not as a PDF, in webmail or by TLS. */
+function toTargetFacts(
+  address: string,
+  known: RecipientFacts | undefined,
+  organisation: RecipientFacts['organisation'],
+): RecipientFacts {
+  return {
+    address,
+    enrolled: false,
+    ...known,
+    isOurs: known?.isOurs === true && known.organisation === organisation,
+    possible: { smime: false, openpgp: false, ...known?.possible, pdf: false, webmail: false },
+    impossibleBecause: {
+      smime: UNKNOWN_ADDRESS,
+      openpgp: UNKNOWN_ADDRESS,
+      ...known?.impossibleBecause,
+      pdf: NO_PASSWORD,
+      webmail: NO_PASSWORD,
+    },
+    hasPdfPassword: false,
+    tls: NO_TLS,
+  };
 }

@@ -22,20 +22,24 @@ export interface AttachmentDecision {
 
 const KEEP_ATTACHED: AttachmentChoice = { isLinked: false };
 
-/** `deliverTo` is the address that receives the copy. */
+interface CopyFacts {
+  readonly encryption: Method | null;
+  readonly mail: MailFacts;
+  readonly recipient: RecipientFacts;
+  /** The address that receives the copy. */
+  readonly deliverTo: string;
+}
+
 export function chooseAttachmentHandling(
   action: Extract<Action, { do: 'linkFiles' }> | undefined,
-  encryption: Method | null,
-  mail: MailFacts,
-  recipient: RecipientFacts,
-  deliverTo: string,
+  { encryption, mail, recipient, deliverTo }: CopyFacts,
 ): AttachmentDecision {
   if (!action || encryption === 'webmail') return { choice: KEEP_ATTACHED, reasons: [] };
   const { filesBytes = 0, sizeBytes, isSealed } = mail;
   const isLarge = (isSealed ? sizeBytes : filesBytes) > action.above * MEGABYTE;
   if (!isLarge) return { choice: KEEP_ATTACHED, reasons: [] };
   const keepReason = reasonToKeepAttached(mail, recipient, deliverTo);
-  if (keepReason !== '')
+  if (keepReason !== null)
     return { choice: KEEP_ATTACHED, reasons: [reason('step.filesKept', { cause: keepReason })] };
   if (!recipient.possible.webmail) {
     const cause = recipient.impossibleBecause.webmail ?? reason('cause.noWebmailServer');
@@ -56,8 +60,12 @@ export function chooseAttachmentHandling(
   };
 }
 
-function reasonToKeepAttached({ isSealed }: MailFacts, recipient: RecipientFacts, deliverTo: string): Reason {
+function reasonToKeepAttached(
+  { isSealed }: MailFacts,
+  recipient: RecipientFacts,
+  deliverTo: string,
+): Reason | null {
   if (isSealed) return reason('cause.protectedBySender');
   if (recipient.isOurs || recipient.comesBack) return reason('cause.internalRecipient');
-  return deliverTo === recipient.address ? '' : reason('cause.redirectedCopy');
+  return deliverTo === recipient.address ? null : reason('cause.redirectedCopy');
 }

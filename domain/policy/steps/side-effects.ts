@@ -3,6 +3,7 @@
 import type { MailFacts, RecipientFacts, SignMethod } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { Rule } from '../rules/rule.ts';
+import { type ActionByName, findActions } from '../rules/rule-actions.ts';
 import { findScanPolicy, type ScanPolicy } from '../scan.ts';
 import { canonicalAddresses } from './referenced-addresses.ts';
 
@@ -18,7 +19,7 @@ export interface SideEffects {
   readonly scan?: ScanPolicy;
 }
 
-/** Undefined if the rule has no side effects. */
+/** Adds its steps to `reasons`. Undefined if the rule has no side effects. */
 export function collectSideEffects(
   { passes }: Rule,
   mail: MailFacts,
@@ -28,20 +29,10 @@ export function collectSideEffects(
   const actions = passes.flatMap((pass) => pass.actions);
   const acknowledge = actions.some((action) => action.do === 'acknowledge');
   const alertTo = canonicalAddresses(actions.flatMap((action) => (action.do === 'alert' ? action.to : [])));
-  const makeKeys = actions.flatMap((action) => {
-    if (action.do !== 'makeKeys') return [];
-    const internalRecipient = recipient.isOurs ? recipient.address : null;
-    const address = action.for === 'sender' ? mail.author : internalRecipient;
-    if (address !== null) reasons.push(reason('step.generateKeys', { address }));
-    else if (action.for === 'sender') reasons.push(reason('step.noKeysForSender'));
-    else reasons.push(reason('step.noKeysForRecipient', { address: recipient.address }));
-    return address === null ? [] : [{ address, kinds: action.kinds }];
-  });
-  const encryptActions = actions.filter((action) => action.do === 'encrypt');
-  const hidesSubject =
-    mail.repeatsHiddenSubject === true ||
-    encryptActions.some(({ headers }) => headers === 'hidden') ||
-    (encryptActions.length > 0 && recipient.form?.headers === 'hidden');
+  const makeKeys = findActions(passes, 'makeKeys').flatMap((action) =>
+    planKeyGeneration(action, mail, recipient, reasons),
+  );
+  const hidesSubject = isSubjectHidden(findActions(passes, 'encrypt'), mail, recipient);
   if (acknowledge) reasons.push(reason('step.acknowledged'));
   if (alertTo.length > 0) reasons.push(reason('step.alerted', { addresses: alertTo }));
   const scan = findScanPolicy(passes) ?? undefined;
@@ -49,3 +40,30 @@ export function collectSideEffects(
   if (!scan && !hasEffects) return undefined;
   return { acknowledge, alertTo, makeKeys, hidesSubject, scan };
 }
+
+/** Empty if the action is for someone who is not an internal user. */
+function planKeyGeneration(
+  action: ActionByName<'makeKeys'>,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  reasons: Reason[],
+): SideEffects['makeKeys'] {
+  const internalRecipient = recipient.isOurs ? recipient.address : null;
+  const address = action.for === 'sender' ? mail.author : internalRecipient;
+  if (address !== null) {
+    reasons.push(reason('step.generateKeys', { address }));
+    return [{ address, kinds: action.kinds }];
+  }
+  if (action.for === 'sender') reasons.push(reason('step.noKeysForSender'));
+  else reasons.push(reason('step.noKeysForRecipient', { address: recipient.address }));
+  return [];
+}
+
+const isSubjectHidden = (
+  encryptActions: readonly ActionByName<'encrypt'>[],
+  mail: MailFacts,
+  recipient: RecipientFacts,
+): boolean =>
+  mail.repeatsHiddenSubject === true ||
+  encryptActions.some(({ headers }) => headers === 'hidden') ||
+  (encryptActions.length > 0 && recipient.form?.headers === 'hidden');

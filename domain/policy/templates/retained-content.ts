@@ -23,21 +23,11 @@ export function withRetainedContent(generated: RuleSet, published: RuleSet): Rul
   const usesTemplate = (rule: Rule): boolean =>
     templates.some((template) => usesEarlierTemplate(rule, template) || usesCurrentTemplate(rule, template));
   const otherRules = generated.rules.filter((rule) => !usesTemplate(rule));
-  const names = new Set([...published.rules, ...otherRules].map(({ name }) => name));
-  const retained = published.rules
-    .filter(usesTemplate)
-    .map((rule) =>
-      otherRules.some(({ name }) => name === rule.name)
-        ? { ...rule, name: versionedName(rule.name, names) }
-        : rule,
-    );
+  const retained = withUniqueNames(published.rules.filter(usesTemplate), otherRules, published);
   const position = contentRulePosition({ ...generated, rules: otherRules }, retained.find(isEnforced)!);
   const rules = otherRules.toSpliced(position, 0, ...retained);
   const commands = retained.flatMap(({ when }) => referencedCommands(when));
-  const lists = mentionedBy(retained, published.lists);
-  // Templates share some lists, which the operator may have edited. The list of senders comes from the wizard.
-  for (const [name, entries] of Object.entries(mentionedBy(otherRules, generated.lists)))
-    if (!Object.hasOwn(lists, name) || !isTemplateList(name)) lists[name] = entries;
+  const lists = mergeLists(mentionedBy(retained, published.lists), mentionedBy(otherRules, generated.lists));
   const days = mentionedBy(retained, published.days);
   return {
     ...ruleSet,
@@ -49,6 +39,31 @@ export function withRetainedContent(generated: RuleSet, published: RuleSet): Rul
     days: Object.keys(days).length > 0 ? days : generated.days,
     rules,
   };
+}
+
+/** Renames the retained rules whose names the wizard also uses. */
+function withUniqueNames(
+  retained: readonly Rule[],
+  wizardRules: readonly Rule[],
+  published: RuleSet,
+): Rule[] {
+  const usedNames = new Set([...published.rules, ...wizardRules].map(({ name }) => name));
+  return retained.map((rule) =>
+    wizardRules.some(({ name }) => name === rule.name)
+      ? { ...rule, name: versionedName(rule.name, usedNames) }
+      : rule,
+  );
+}
+
+/** Templates share some lists, which the operator may have edited. The list of senders comes from the wizard. */
+function mergeLists<List>(
+  retained: Record<string, List>,
+  fromWizard: Record<string, List>,
+): Record<string, List> {
+  const lists = { ...retained };
+  for (const [name, entries] of Object.entries(fromWizard))
+    if (!Object.hasOwn(lists, name) || !isTemplateList(name)) lists[name] = entries;
+  return lists;
 }
 
 const isTemplateList = (name: string): boolean =>
