@@ -23,13 +23,13 @@ export const onlyRecordsFailoverDefaults = (entries: readonly SharedChange[]): b
  * The defaults of the settings for which the cluster has no value. `history` has every change so far: an operator who
  * removed a value has made a choice.
  */
-export const findUnrecordedDefaults = (
+export function findUnrecordedDefaults(
   values: readonly SharedValue[],
   history: readonly SharedChange[],
-): SharedValue[] =>
-  FAILOVER_DEFAULTS.filter(
-    ({ scope, name }) =>
-      ![...values, ...history.filter(({ after }) => after === '')].some(
-        (entry) => entry.scope === scope && entry.name === name,
-      ),
+): SharedValue[] {
+  const removals = history.filter(({ after }) => after === '');
+  const chosen = [...values, ...removals];
+  return FAILOVER_DEFAULTS.filter(
+    ({ scope, name }) => !chosen.some((entry) => entry.scope === scope && entry.name === name),
   );
+}

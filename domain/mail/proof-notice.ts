@@ -21,19 +21,6 @@ export function proofNotice(
 ): NoticeContent & { readonly fromName: string } {
   const t = noticeTexts(language);
   const formatTime = (instant: string): string => formatZonedTime(Date.parse(instant), language, timeZone);
-  const describe = ({ recipient, delivery }: DeliveryStatement): string => {
-    if (delivery.kind === 'server') {
-      const params = { recipient, server: delivery.name, time: formatTime(delivery.acceptedAt) };
-      return t(`proof.events.${delivery.role}`, params);
-    }
-    if (delivery.notification) {
-      const { role, name, acceptedAt } = delivery.notification;
-      const key = delivery.storedAt === null ? 'announced' : (`notified.${role}` as const);
-      return t(`proof.events.${key}`, { recipient, server: name, time: formatTime(acceptedAt) });
-    }
-    const time = formatTime(delivery.firstOpenedAt ?? delivery.storedAt ?? '');
-    return t(`proof.events.${delivery.firstOpenedAt === null ? 'stored' : 'opened'}`, { recipient, time });
-  };
   const { message, isDemo } = statements[0]!;
   const subject = message.subject ?? '';
   const title = t(statements.every(isOpening) ? 'proof.openingTitle' : 'proof.title');
@@ -52,8 +39,27 @@ export function proofNotice(
     fromName: t('proof.title'),
     subject: subject === '' ? title : t('subjectLine', { title, subject }),
     text: t('proof.introduction', { quotedSubject, time: formatTime(message.acceptedAt) }),
-    list: statements.map(describe),
+    list: statements.map((statement) => describeDelivery(statement, language, formatTime)),
     details: paragraphs.join('\n\n'),
     ignoresCustomText: true,
   };
+}
+
+function describeDelivery(
+  { recipient, delivery }: DeliveryStatement,
+  language: Language,
+  formatTime: (instant: string) => string,
+): string {
+  const t = noticeTexts(language);
+  if (delivery.kind === 'server') {
+    const params = { recipient, server: delivery.name, time: formatTime(delivery.acceptedAt) };
+    return t(`proof.events.${delivery.role}`, params);
+  }
+  if (delivery.notification) {
+    const { role, name, acceptedAt } = delivery.notification;
+    const key = delivery.storedAt === null ? 'announced' : (`notified.${role}` as const);
+    return t(`proof.events.${key}`, { recipient, server: name, time: formatTime(acceptedAt) });
+  }
+  const time = formatTime(delivery.firstOpenedAt ?? delivery.storedAt ?? '');
+  return t(`proof.events.${delivery.firstOpenedAt === null ? 'stored' : 'opened'}`, { recipient, time });
 }

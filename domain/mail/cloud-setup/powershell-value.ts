@@ -24,9 +24,9 @@ function formatString(text: string): string {
   const segments = (text.match(SEGMENTS) ?? []).map((segment) =>
     /^[\x20-\x7e]/.test(segment) ? quote(segment) : `[char]${segment.charCodeAt(0)}`,
   );
-  if (segments.length === 0) return "''";
-  if (segments.length === 1 && segments[0]?.startsWith("'")) return segments[0];
-  return `(${[segments[0]?.startsWith("'") ? [] : "''", segments].flat().join(' + ')})`;
+  const startsWithString = segments[0]?.startsWith("'");
+  const operands = startsWithString ? segments : ["''", ...segments];
+  return operands.length === 1 ? operands[0]! : `(${operands.join(' + ')})`;
 }
 
 /** Inside single quotes, the only special character is the quote itself, which is doubled. */

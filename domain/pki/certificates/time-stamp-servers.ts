@@ -38,6 +38,8 @@ export interface TimeStampServers {
 /** A primary server and some fallbacks. */
 const SERVERS_MAX = 5;
 const TRUSTED_MAX = 10;
+const URL_WITHOUT_CREDENTIALS = /^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/;
+const DOTTED_OID = /^[0-2](\.\d{1,20}){1,20}$/;
 
 export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeStampServers, Refusal> = {
   initialState: { servers: [], version: 0 },
@@ -50,11 +52,10 @@ export const timeStampDecider: Decider<TimeStampCommand, TimeStampEvent, TimeSta
       return accept({ type: 'TimeStampServerRemoved', url: command.url, at: command.at });
     }
     const { url, user, policy, trusted, at } = command;
-    if (!/^https?:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url) || trusted.length > TRUSTED_MAX) {
+    if (!URL_WITHOUT_CREDENTIALS.test(url) || trusted.length > TRUSTED_MAX) {
       return refuse('malformed');
     }
-    // The policy must be a dotted OID.
-    if (policy !== null && !/^[0-2](\.\d{1,20}){1,20}$/.test(policy)) return refuse('malformed');
+    if (policy !== null && !DOTTED_OID.test(policy)) return refuse('malformed');
     if (!existing && servers.length >= SERVERS_MAX) return refuse('too-many');
     const server: TimeStampServer = { url, user, policy, trusted };
     if (JSON.stringify(existing) === JSON.stringify(server)) return accept();

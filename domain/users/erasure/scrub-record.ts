@@ -15,6 +15,11 @@ const CACHE_SIZE_MAX = 100_000;
 
 export const isErasedPlaceholder = (address: string): boolean => PLACEHOLDERS.includes(address);
 
+const placeholderFor = (address: string): string =>
+  PLACEHOLDERS.find(({ length }) => length <= address.length) ?? '';
+
+const findRecordTime = (json: string): number => Number(/"atMs":(\d+)/.exec(json)?.[1] ?? 0);
+
 export function createRecordScrubber(erased: readonly ErasedAddress[]): RecordScrubber {
   const index = new PseudonymIndex(erased);
   const lastErasureMs = Math.max(...erased.map(({ untilMs }) => untilMs));
@@ -27,13 +32,11 @@ export function createRecordScrubber(erased: readonly ErasedAddress[]): RecordSc
     return untilMs;
   }
 
-  return (json, atMs = Number(/"atMs":(\d+)/.exec(json)?.[1] ?? 0)) => {
+  return (json, atMs = findRecordTime(json)) => {
     if (atMs > lastErasureMs) return null;
     const scrub = (text: string): string =>
       replaceAddresses(text, (address, original) =>
-        atMs <= erasedUntil(address)
-          ? (PLACEHOLDERS.find(({ length }) => length <= original.length) ?? '')
-          : null,
+        atMs <= erasedUntil(address) ? placeholderFor(original) : null,
       );
     const hasErasedAddress = (value: unknown): boolean => someString(value, (text) => scrub(text) !== text);
     // An escape sequence can hide where an address begins.
@@ -41,7 +44,7 @@ export function createRecordScrubber(erased: readonly ErasedAddress[]): RecordSc
     const record = parseJsonOrNull(json);
     if (record === null) return hasErasedAddress(json) ? '' : null; // Truncated by a crash.
     return hasErasedAddress(record)
-      ? JSON.stringify(mapStrings(blankNames(record, hasErasedAddress, false), scrub))
+      ? JSON.stringify(mapStrings(blankNames(record, hasErasedAddress), scrub))
       : null;
   };
 }
@@ -50,7 +53,7 @@ export function createRecordScrubber(erased: readonly ErasedAddress[]): RecordSc
 function blankNames(
   value: unknown,
   hasErasedAddress: (value: unknown) => boolean,
-  isFromErased: boolean,
+  isFromErased = false,
 ): unknown {
   if (Array.isArray(value)) return value.map((item) => blankNames(item, hasErasedAddress, isFromErased));
   if (typeof value !== 'object' || value === null) return value;
