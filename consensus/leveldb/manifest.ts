@@ -2,15 +2,12 @@
  * Lists a LevelDB's live table files by applying all edits in the manifest that `CURRENT` names (see LevelDB's `impl`
  * and `log_format` documents). Other table files are leftovers of an interrupted compaction and are ignored.
  */
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readIfExists } from '../files.ts';
 import { maskedCrc32c } from './crc32c.ts';
 import { readVarint } from './snappy.ts';
 
 const BLOCK_BYTES = 32 * 1024;
-// A record's header: u32 checksum | u16 length | u8 type. The checksum covers the type and the data.
-const LENGTH_OFFSET = 4;
-const TYPE_OFFSET = 6;
 const HEADER_BYTES = 7;
 const RECORD = { full: 1, first: 2, last: 4 };
 const TAG = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 };
@@ -34,6 +31,15 @@ export async function listLiveTables(folder: string): Promise<string[] | null> {
   return [...live].map((fileNumber) => `${String(fileNumber).padStart(6, '0')}.ldb`);
 }
 
+async function readIfExists(path: string): Promise<Buffer | null> {
+  try {
+    return await readFile(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}
+
 function readRecords(file: Buffer): Buffer[] {
   const records: Buffer[] = [];
   let parts: Buffer[] = [];
@@ -43,10 +49,10 @@ function readRecords(file: Buffer): Buffer[] {
       offset += remaining;
       continue;
     }
-    const type = file[offset + TYPE_OFFSET]!;
-    const end = offset + HEADER_BYTES + file.readUInt16LE(offset + LENGTH_OFFSET);
+    const type = file[offset + 6]!;
+    const end = offset + HEADER_BYTES + file.readUInt16LE(offset + 4);
     if (end > file.length) break; // The record is still being written, or its write was interrupted.
-    if (maskedCrc32c(file, offset + TYPE_OFFSET, end) !== file.readUInt32LE(offset))
+    if (maskedCrc32c(file, offset + 6, end) !== file.readUInt32LE(offset))
       throw new RangeError('manifest: checksum mismatch');
     parts.push(file.subarray(offset + HEADER_BYTES, end));
     if (type === RECORD.full || type === RECORD.last) {

@@ -8,7 +8,7 @@ import { decodeText } from '#domain/kernel/text/decode-text.ts';
 
 /** The non-ASCII Windows-1252 characters that are accepted: letters and common Western punctuation. */
 const WESTERN = new Set([
-  ...Buffer.from('80848593949697a0a7abb0bb', 'hex'), // € „ … “ ” – —, the no-break space, § « ° »
+  ...Buffer.from('80848593949697a0a7abb0bb', 'hex'), // € „ … “ ” – — « ° », the no-break space and the section sign.
   ...range(0xc0, 0xff),
 ]);
 const CONTROLS = new Set([...range(0x00, 0x08), 0x0b, ...range(0x0e, 0x1f), 0x7f]);
