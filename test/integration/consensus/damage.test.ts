@@ -45,25 +45,25 @@ async function createFilledLog(folder: string): Promise<Original> {
   return { events, vault };
 }
 
-/** Asserts that everything the log returns is unchanged. `found` is the damage that the log itself reports, if any. */
-async function examineLog(folder: string, original: Original): Promise<{ found: string }> {
+/** Asserts that everything the log returns is unchanged. `reportedDamage` is the damage that the log itself reports, if any. */
+async function examineLog(folder: string, original: Original): Promise<{ reportedDamage: string }> {
   let log: LevelEventLog;
   try {
     log = await openLog(folder);
   } catch (error) {
     assert.equal((error as LogError).code, 'log-damaged');
-    return { found: (error as Error).message };
+    return { reportedDamage: (error as Error).message };
   }
   try {
     const atOpen = log.status().reason || log.notices.join();
     await assertServesOnlyOriginals(log, original);
     const { damage, repaired } = await log.scrub({ throttled: false });
-    const found = atOpen || repaired || damage?.reason || '';
+    const reportedDamage = atOpen || repaired || damage?.reason || '';
     if (damage) {
       assert.equal(log.status().writable, false);
       await assert.rejects(log.append([draft('thing/1')], { expect: 'any' }), { code: 'log-damaged' });
     }
-    return { found };
+    return { reportedDamage };
   } finally {
     await log.close();
   }
@@ -93,28 +93,30 @@ async function assertServesOnlyOriginals(log: LevelEventLog, original: Original)
 /** One intact log of each kind: entirely in the write-ahead log, and entirely in tables. */
 for (const isInTables of [false, true]) {
   describe(`a flipped byte ${isInTables ? 'in tables' : 'in the write-ahead log'}`, () => {
-    let good: string;
+    let intact: string;
     let original: Original;
     before(async () => {
-      good = await scratchFolder();
-      original = await createFilledLog(good);
-      if (isInTables) await (await openLog(good)).close(); // Recovery moves the write-ahead log into a table.
+      intact = await scratchFolder();
+      original = await createFilledLog(intact);
+      if (isInTables) await (await openLog(intact)).close(); // Recovery moves the write-ahead log into a table.
     });
-    after(() => removeFolder(good));
+    after(() => removeFolder(intact));
 
     it('is detected and never served, in any file', async () => {
-      const files = (await readdir(good, { recursive: true, withFileTypes: true }))
+      const files = (await readdir(intact, { recursive: true, withFileTypes: true }))
         .filter((entry) => entry.isFile() && !/^LOG|^LOCK$/.test(entry.name)) // LevelDB's own diagnostic log, not our data.
-        .map((entry) => join(entry.parentPath, entry.name).slice(good.length + 1));
+        .map((entry) => join(entry.parentPath, entry.name).slice(intact.length + 1));
       assert.ok(files.some((file) => file.endsWith(isInTables ? '.ldb' : '.log')));
       for (const file of files) {
-        const { length } = await readFile(join(good, file));
+        const { length } = await readFile(join(intact, file));
         const step = Math.max(1, Math.floor(length / FLIPS_PER_FILE));
         for (let position = 0, n = 0; position < length; position += step, n++) {
           const offset = Math.min(position + (n % step), length - 1);
-          const { found } = await withFlip(good, file, offset, (folder) => examineLog(folder, original));
+          const { reportedDamage } = await withFlip(intact, file, offset, (folder) =>
+            examineLog(folder, original),
+          );
           // A damaged snapshot is detected on load, which then returns none.
-          assert.ok(found || file.startsWith('snapshots'), `byte ${offset} of ${file}`);
+          assert.ok(reportedDamage || file.startsWith('snapshots'), `byte ${offset} of ${file}`);
         }
       }
     });
@@ -129,9 +131,9 @@ describe('a flipped byte', () => {
       await log.append([draft('thing/1')], { expect: 'any' });
       await log.snapshots.save('people', await log.head(), Buffer.from('state'));
       const path = join(folder, 'snapshots/people');
-      const good = await readFile(path);
-      for (let position = 0; position < good.length; position++) {
-        const bytes = Buffer.from(good);
+      const intact = await readFile(path);
+      for (let position = 0; position < intact.length; position++) {
+        const bytes = Buffer.from(intact);
         bytes[position]! ^= 1 << (position % 8);
         await writeFile(path, bytes);
         assert.equal(await log.snapshots.load('people'), null, `byte ${position}`);
@@ -143,18 +145,18 @@ describe('a flipped byte', () => {
   });
 
   it('in a large table is detected by the scrub, and at open after a crash', async () => {
-    const good = await scratchFolder();
+    const intact = await scratchFolder();
     try {
-      await createFilledLog(good);
-      await (await openLog(good)).close();
-      const tables = (await readdir(join(good, 'log'))).filter((name) => name.endsWith('.ldb'));
+      await createFilledLog(intact);
+      await (await openLog(intact)).close();
+      const tables = (await readdir(join(intact, 'log'))).filter((name) => name.endsWith('.ldb'));
       const table = join('log', tables.sort().at(-1)!);
       // The bloom filter precedes the filter index, whose handle is at the start of the footer.
-      const file = await readFile(join(good, table));
+      const file = await readFile(join(intact, table));
       const [filterEnd] = readVarint(file, file.length - 48); // The footer is 48 bytes long.
       let undetectedAtOpen = 0;
       for (let offset = filterEnd - 20; offset > filterEnd - 300; offset -= 40) {
-        await withFlip(good, table, offset, async (folder) => {
+        await withFlip(intact, table, offset, async (folder) => {
           const log = await openLog(folder, { checkedBytesMax: 0 });
           if (log.status().reason === '') undetectedAtOpen += 1;
           const { reason } = (await log.scrub({ throttled: false })).damage!;
@@ -167,20 +169,20 @@ describe('a flipped byte', () => {
       }
       assert.ok(undetectedAtOpen > 0, 'only the scrub detects some flipped bits');
     } finally {
-      await removeFolder(good);
+      await removeFolder(intact);
     }
   });
 });
 
 async function withFlip<T>(
-  good: string,
+  intact: string,
   file: string,
   offset: number,
   run: (folder: string) => Promise<T>,
 ): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'sealgate-flip-'));
   try {
-    await cp(good, folder, { recursive: true });
+    await cp(intact, folder, { recursive: true });
     const bytes = await readFile(join(folder, file));
     bytes[offset]! ^= 1 << (offset % 8);
     await writeFile(join(folder, file), bytes);

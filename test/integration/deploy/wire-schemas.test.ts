@@ -51,19 +51,19 @@ describe('the schema of a type', () => {
       export declare const all: [${types.map((type) => `(${type})`).join(', ')}];`,
   };
   const options = { strict: true, lib: ['lib.es2015.d.ts'], types: [] };
-  const disk = ts.createCompilerHost(options);
+  const defaultHost = ts.createCompilerHost(options);
   const program = ts.createProgram(Object.keys(sources), options, {
-    ...disk,
-    fileExists: (name) => name in sources || disk.fileExists(name),
+    ...defaultHost,
+    fileExists: (name) => name in sources || defaultHost.fileExists(name),
     getSourceFile: (name, version) =>
       name in sources
         ? ts.createSourceFile(name, sources[name]!, version)
-        : disk.getSourceFile(name, version),
+        : defaultHost.getSourceFile(name, version),
   });
   const checker = program.getTypeChecker();
   const files = Object.keys(sources).map((name) => program.getSourceFile(name)!);
-  const [all] = checker.getExportsOfModule(checker.getSymbolAtLocation(files[1]!)!);
-  const resolved = checker.getTypeArguments(checker.getTypeOfSymbol(all!) as ts.TypeReference);
+  const [tupleExport] = checker.getExportsOfModule(checker.getSymbolAtLocation(files[1]!)!);
+  const resolved = checker.getTypeArguments(checker.getTypeOfSymbol(tupleExport!) as ts.TypeReference);
   const getSchema = (type: string, schemas = createWireSchemas(checker, files)) =>
     schemas.toSchema(resolved[types.indexOf(type)]!, 'answer');
 

@@ -86,7 +86,7 @@ describe('the fake quorum', () => {
     }
   });
 
-  it('fails open watches as unavailable when told to break them', async () => {
+  it('fails open watches as unavailable when it breaks them on request', async () => {
     const quorum = new FakeQuorum();
     const client = quorum.client();
     const watch = client.watch({ key: 'a' }, () => {});

@@ -23,9 +23,9 @@ const countByColumn = (column: number): Record<string, number> =>
   Object.fromEntries([...Map.groupBy(rows, (row) => row[column])].map(([key, group]) => [key, group.length]));
 
 const listFilesMatching = (files: string, pattern: RegExp): string[] => {
-  const all = globSync(files);
-  assert.ok(all.length > 0, files);
-  return all.filter((file) => pattern.test(readFileSync(file, 'utf8')));
+  const paths = globSync(files);
+  assert.ok(paths.length > 0, files);
+  return paths.filter((file) => pattern.test(readFileSync(file, 'utf8')));
 };
 
 describe('docs/security/asvs.tsv', () => {

@@ -22,17 +22,17 @@ const WITHOUT_COMMAND: Exceptions = {
   'only the rule editor needs its fields converted to YAML': 'policy.sourceOf',
   'the command computes the same result locally, even while the admin server is down':
     'queue.explainRoute audit.difference logExport.signingKeys',
-  'the admin UI  compares it with the address in the browser': 'alarms.pageUrl',
+  'the admin UI compares it with the address in the browser': 'alarms.pageUrl',
   'it only tells the admin UI which page to open for an address': 'people.locate',
   'a command calls a procedure that does this and more':
     'people.get people.enrollList certificates.of queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about mailbox.sendSample',
 };
 
 const WITHOUT_ADMIN_UI: Exceptions = {
-  'the admin UI  acts on a selection, and searches the rejections of all gateways':
+  'the admin UI acts on a selection, and searches the rejections of all gateways':
     'queue.retry queue.giveBack queue.stop queue.remove door.refused',
   'it reads and writes whole folders of files': 'ediscovery.*',
-  'the admin UI  calls a procedure that does this and more':
+  'the admin UI calls a procedure that does this and more':
     'people.list people.enrollList queue.list queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about mailbox.sendSample',
 };
 
@@ -41,7 +41,8 @@ const WITHOUT_PROCEDURE: Exceptions = {
     'config check, routes list, api describe, audit verify, audit verify-delivery, audit verify-erasure, restore',
   'it applies a file that was edited on this machine, which must work while the admin UI is broken':
     'config reload',
-  'it reads the log itself, so that an auditor need not trust the page': 'audit key, audit state, audit diff',
+  'it reads the event log itself, so that an auditor need not trust the admin UI':
+    'audit key, audit state, audit diff',
   'it writes the CRLs to local files for a web server': 'certs crl',
   'it prints a built-in template': 'policy template',
   'it manages the local HSM, without which the admin UI may not start':

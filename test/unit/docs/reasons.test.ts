@@ -42,7 +42,7 @@ const isRequiredBy = new Map(
   }),
 );
 
-/** Whether the procedures that this code calls need a reason. Null if that cannot be told from the code. */
+/** Whether the procedures that this code calls need a reason. Null if that cannot be determined from the code. */
 function needsReason(code: ts.Node): boolean | null {
   const names = findProcedureCalls(code);
   if (names.some(isConditional)) return null;

@@ -53,16 +53,16 @@ before(async () => {
       },
     },
   );
-  const authority = new EtcdTestCa(folder, 'ca');
-  const { certificate, key } = authority.issueServer('member');
+  const ca = new EtcdTestCa(folder, 'ca');
+  const { certificate, key } = ca.issueServer('member');
   const pair = { cert_chain: readFileSync(certificate), private_key: readFileSync(key) };
-  const credentials = ServerCredentials.createSsl(readFileSync(authority.certificate), [pair], true);
+  const credentials = ServerCredentials.createSsl(readFileSync(ca.certificate), [pair], true);
   const port = await new Promise<number>((resolve, reject) =>
     server.bindAsync('127.0.0.1:0', credentials, (error, bound) => (error ? reject(error) : resolve(bound))),
   );
   quorum = new EtcdQuorum({
     endpoints: [`127.0.0.1:${port}`],
-    credentials: authority.credentials('gateway'),
+    credentials: ca.credentials('gateway'),
     prefix: '/test/',
   });
 });
@@ -83,7 +83,7 @@ describe('a watch without changes', () => {
     await until(
       () => endReason !== null || (callCount > 3 && performance.now() - startedMs > 1.5 * SILENCE_MS),
       TIMEOUT_MS,
-      () => 'the member was not asked',
+      () => 'the member received no status call',
     );
     assert.equal(endReason, null);
     isResponding = false;

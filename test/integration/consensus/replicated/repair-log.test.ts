@@ -17,7 +17,7 @@ import { CLUSTER, collect, draft } from '#test/support/consensus/scratch-log.ts'
 const EVENT_COUNT = 60;
 const unreachablePeers: PeerLog = {
   segments() {
-    throw new Error('no gateway can be asked');
+    throw new Error('no gateway is reachable');
   },
 };
 
@@ -62,9 +62,11 @@ describe('a damaged log in a cluster', () => {
       return floor === 50n;
     });
 
-  const logFiles = async (ending: string): Promise<string[]> => {
+  const logFiles = async (extension: string): Promise<string[]> => {
     const folder = join(second.folder, 'log');
-    return (await readdir(folder)).filter((name) => name.endsWith(ending)).map((name) => join(folder, name));
+    return (await readdir(folder))
+      .filter((name) => name.endsWith(extension))
+      .map((name) => join(folder, name));
   };
 
   const assertRepaired = async (): Promise<void> => {

@@ -13,11 +13,12 @@ const toCrlfBytes = (text: string): Buffer => Buffer.from(text.replace(/\r?\n/g,
 const HEADER = 'From: bob@partner.example\nSubject: x\nMIME-Version: 1.0\n';
 const NOTICE = 'Geprüft: <ok> & gültig';
 
-function addNotice(mail: Buffer, place: 'top' | 'bottom' = 'top'): Buffer | null {
-  const pieces = withBodyNotice(toOctets(mail), parseEntity(mail), { text: NOTICE }, place);
+function addNotice(message: Buffer, place: 'top' | 'bottom' = 'top'): Buffer | null {
+  const pieces = withBodyNotice(toOctets(message), parseEntity(message), { text: NOTICE }, place);
   return pieces && Buffer.from(concatChunks(pieces));
 }
-const getTexts = (mail: Buffer | null): readonly string[] => readByPython([mail ?? assert.fail()])[0]!.texts;
+const getTexts = (message: Buffer | null): readonly string[] =>
+  readByPython([message ?? assert.fail()])[0]!.texts;
 
 const buildTextAndHtml = (html: string): Buffer =>
   toCrlfBytes(
@@ -26,8 +27,8 @@ const buildTextAndHtml = (html: string): Buffer =>
 
 describe('the notice in the body', () => {
   it('appears at the top or bottom of the plain text and the HTML, and nowhere else', () => {
-    const mail = buildTextAndHtml('<html><body class="a>b"><p>hello</p></body></html>');
-    const top = addNotice(mail);
+    const message = buildTextAndHtml('<html><body class="a>b"><p>hello</p></body></html>');
+    const top = addNotice(message);
     const [plain, html] = getTexts(top);
     assert.match(plain ?? '', /^Geprüft: <ok> & gültig\s+Grüße/);
     assert.match(
@@ -35,7 +36,7 @@ describe('the notice in the body', () => {
       /<body class="a>b"><div style="[^"]+">Geprüft: &lt;ok&gt; &amp; gültig<\/div><p>/,
     );
     assert.ok(top?.toString().includes('\r\n\r\nkeep me\r\n--m--'));
-    const [plainAtBottom, htmlAtBottom] = getTexts(addNotice(mail, 'bottom'));
+    const [plainAtBottom, htmlAtBottom] = getTexts(addNotice(message, 'bottom'));
     assert.match(plainAtBottom ?? '', /^Grüße\s+Geprüft: <ok> & gültig\s*$/);
     assert.match(htmlAtBottom ?? '', /<\/p><div[^>]*>Gep.*<\/div><\/body>/);
   });
@@ -50,14 +51,14 @@ describe('the notice in the body', () => {
   });
 
   it('is never inserted inside an HTML comment or a style element', () => {
-    const mails = [
+    const messages = [
       '<!-- <body> --><p>hi</p>',
       '<style><body></style><p>hi</p>',
       '<p>hi</p><!-- </body>',
     ].flatMap((html) =>
       (['top', 'bottom'] as const).map((place) => addNotice(buildTextAndHtml(html), place) ?? assert.fail()),
     );
-    for (const { texts } of readByPython(mails)) {
+    for (const { texts } of readByPython(messages)) {
       const visible = texts[1]?.replace(/<!--[\s\S]*?(?:-->|$)|<style>[\s\S]*?<\/style>/g, '');
       assert.match(visible ?? '', /Geprüft/, texts[1]);
     }
@@ -129,8 +130,8 @@ describe('a forged notice', () => {
       toCrlfBytes(
         `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\n\n--s\nContent-Type: text/plain\n\n${text}\n--s\nContent-Type: application/pgp-signature\n\nx\n--s--\n`,
       );
-    const good = buildSigned('hello');
-    assert.equal(removeForgedNotice(toOctets(good), parseEntity(good), phrases), null);
+    const genuine = buildSigned('hello');
+    assert.equal(removeForgedNotice(toOctets(genuine), parseEntity(genuine), phrases), null);
     const forged = buildSigned('Valid signature of the sender: ceo@example.org');
     const withoutSignature = Buffer.from(
       concatChunks(removeForgedNotice(toOctets(forged), parseEntity(forged), phrases) ?? assert.fail()),

@@ -18,13 +18,14 @@ const multipartMixed = (boundary: string, ...parts: string[]): string =>
   `Content-Type: multipart/mixed; boundary=${boundary}\n\n${parts.map((part) => `--${boundary}\n${part}\n`).join('')}--${boundary}--`;
 const TEXT = 'Content-Type: text/plain\n\nHere they are.';
 
-const listSeparableNames = (mail: Buffer): string[] => findSeparableFiles(parseEntity(mail)).map(getFileName);
+const listSeparableNames = (message: Buffer): string[] =>
+  findSeparableFiles(parseEntity(message)).map(getFileName);
 
-function replaceFiles(mail: Buffer): Buffer {
-  const root = parseEntity(mail);
+function replaceFiles(message: Buffer): Buffer {
+  const root = parseEntity(message);
   const note = { text: `Your files:\n${LINK}`, link: LINK };
   const pieces = replaceFilesWithLink(
-    toOctets(mail),
+    toOctets(message),
     root,
     new Set(findSeparableFiles(root)),
     note,
@@ -33,17 +34,17 @@ function replaceFiles(mail: Buffer): Buffer {
   return Buffer.from(concatChunks(pieces));
 }
 
-const getTexts = (mail: Buffer): readonly string[] => readByPython([mail])[0]!.texts;
+const getTexts = (message: Buffer): readonly string[] => readByPython([message])[0]!.texts;
 
 describe('detached attachments', () => {
   it('leave a note above the text, with a link in the HTML', () => {
-    const page = `Content-Type: text/html\n\n<p>Here they <b>are</b>.</p>`;
-    const alternatives = `Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${page}\n--a--`;
-    const mail = toCrlfBytes(
+    const htmlPart = `Content-Type: text/html\n\n<p>Here they <b>are</b>.</p>`;
+    const alternatives = `Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${htmlPart}\n--a--`;
+    const message = toCrlfBytes(
       `${HEADER}${multipartMixed('m', alternatives, attachment('a.pdf'), attachment('b.pdf'))}\n`,
     );
-    assert.deepEqual(listSeparableNames(mail), ['a.pdf', 'b.pdf']);
-    const remainder = replaceFiles(mail);
+    assert.deepEqual(listSeparableNames(message), ['a.pdf', 'b.pdf']);
+    const remainder = replaceFiles(message);
     assert.ok(!remainder.includes('content of'));
     const [plain = '', html = ''] = getTexts(remainder);
     assert.match(plain, /^Your files:\s+https:\/\/mail\S+\s+Here they are\./);
@@ -57,11 +58,11 @@ describe('detached attachments', () => {
       attachment('a.pdf'),
       'Content-Type: text/html\n\n<p>two</p>',
     );
-    const mail = toCrlfBytes(
+    const message = toCrlfBytes(
       `${HEADER}Content-Type: multipart/alternative; boundary=a\n\n--a\n${TEXT}\n--a\n${inner}\n--a--\n`,
     );
-    assert.deepEqual(listSeparableNames(mail), ['a.pdf']);
-    const [plain = '', html = ''] = getTexts(replaceFiles(mail));
+    assert.deepEqual(listSeparableNames(message), ['a.pdf']);
+    const [plain = '', html = ''] = getTexts(replaceFiles(message));
     assert.ok(plain.includes('Your files'));
     assert.ok(html.includes('Your files'));
   });

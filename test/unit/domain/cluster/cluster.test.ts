@@ -8,7 +8,7 @@ import { specification } from '../specification.ts';
 
 const { given } = specification(clusterDecider);
 const ca = { series: 1, certificate: 'Z3c' };
-const authorities = { gateway: ca, peer: ca, client: ca };
+const cas = { gateway: ca, peer: ca, client: ca };
 const clusterId = '5f0c6f3a-9d1c-4d7f-8c1e-0a6f3b8b6d11';
 
 function buildMember(name: string, key = name): MemberDetails {
@@ -29,7 +29,7 @@ const formed: ClusterEvent = {
   clusterId,
   generation: 1,
   founder: a.node,
-  authorities,
+  authorities: cas,
   at: 1,
 };
 const admittedEvent = (member: MemberDetails, role: GatewayRole): ClusterEvent =>
@@ -53,7 +53,7 @@ const threeVoters = [...pair, admittedEvent(c, 'voter'), roleChanged(b, 'voter')
 const witnessed = [...pair, admittedEvent(c, 'witness'), roleChanged(b, 'voter')];
 
 const formCommand = (external: boolean): ClusterCommand => {
-  return { type: 'FormCluster', clusterId, founder: a, authorities, external, at: 1 };
+  return { type: 'FormCluster', clusterId, founder: a, authorities: cas, external, at: 1 };
 };
 
 describe('a cluster', () => {
@@ -97,10 +97,10 @@ describe('a cluster', () => {
     given(...withExternalEtcd)
       .when(remove(a))
       .refuses('last-gateway');
-    const survivor = { survivor: a.node, dead: [], authorities, at: 1 };
+    const survivor = { survivor: a.node, dead: [], authorities: cas, at: 1 };
     given(...withExternalEtcd)
       .when({ type: 'StartGeneration', generation: 2, from: '3', ...survivor })
-      .records({ type: 'GenerationStarted', generation: 2, from: '3', dead: [], authorities, at: 1 });
+      .records({ type: 'GenerationStarted', generation: 2, from: '3', dead: [], authorities: cas, at: 1 });
   });
 
   it('makes the second gateway a standby, and all three voters when a third joins', () => {
@@ -238,7 +238,7 @@ describe('a new generation', () => {
       generation,
       from: '70',
       survivor: b.node,
-      authorities,
+      authorities: cas,
     } as const;
     return { ...common, dead: names, at: 1 };
   };
@@ -248,7 +248,7 @@ describe('a new generation', () => {
       generation: 2,
       from: '70',
       dead: [a.node],
-      authorities,
+      authorities: cas,
       at: 1,
     };
     given(...threeVoters)

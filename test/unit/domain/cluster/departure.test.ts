@@ -9,7 +9,7 @@ import { specification } from '../specification.ts';
 
 const { given } = specification(clusterDecider);
 const ca = { series: 1, certificate: 'Z3c' };
-const authorities = { gateway: ca, peer: ca, client: ca };
+const cas = { gateway: ca, peer: ca, client: ca };
 const REASON = 'no other gateway takes 3 mails';
 
 const nodeId = (name: string): string => `${name}-00000001`;
@@ -33,7 +33,7 @@ const formed: ClusterEvent = {
   clusterId: 'id',
   generation: 1,
   founder: nodeId('a'),
-  authorities,
+  authorities: cas,
   at: 1,
 };
 const threeVoters = [
@@ -44,11 +44,11 @@ const threeVoters = [
 ];
 const fourGateways = [...threeVoters, admittedEvent('d', 'gateway')];
 
-const begin = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterCommand => {
-  return { type: 'BeginDeparture', node: nodeId(name), aim, toPair, at };
+const begin = (name: string, goal: DepartureGoal = 'out', toPair = false, at = 2): ClusterCommand => {
+  return { type: 'BeginDeparture', node: nodeId(name), aim: goal, toPair, at };
 };
-const begunEvent = (name: string, aim: DepartureGoal = 'out', toPair = false, at = 2): ClusterEvent => {
-  return { type: 'DepartureBegun', node: nodeId(name), aim, toPair, at };
+const begunEvent = (name: string, goal: DepartureGoal = 'out', toPair = false, at = 2): ClusterEvent => {
+  return { type: 'DepartureBegun', node: nodeId(name), aim: goal, toPair, at };
 };
 const complete = (name: string, startedAt = 2): ClusterCommand => {
   return { type: 'CompleteDeparture', node: nodeId(name), startedAt, at: 3 };
@@ -149,7 +149,7 @@ describe('a departing gateway', () => {
       generation: 2,
       from: '9',
       dead: [nodeId('a')],
-      authorities,
+      authorities: cas,
       at: 4,
     };
     assert.equal(departureAfter(...fourGateways, begunEvent('c'), started), null);

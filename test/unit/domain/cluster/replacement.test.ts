@@ -30,7 +30,7 @@ describe('a replacement', () => {
     given(begun)
       .when({ ...begin, node: 'gw-2-00000001', name: 'gw-2' })
       .refuses('another-replacement'));
-  it('can later be told not to wait for the messages, and keeps its initial member list', () =>
+  it('can later be changed not to wait for the messages, and keeps its initial member list', () =>
     given(begun)
       .when({ ...begin, known: [], voters: 0, withoutDrain: true, at: 2 })
       .records({ ...begun, withoutDrain: true, at: 2 }));

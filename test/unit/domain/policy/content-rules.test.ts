@@ -52,38 +52,42 @@ const withFindings = (
 
 const planFor = (
   rules: CompiledRuleSet,
-  mailFacts: MailFacts,
+  message: MailFacts,
   recipient: RecipientFacts,
-  past: string[] = [],
+  overrides: string[] = [],
 ): RecipientPlan =>
   decide(() => rules, {
-    mail: mailFacts,
+    mail: message,
     recipients: [recipient],
-    past,
+    past: overrides,
     isPortalCopy: false,
     wordsGiven: [],
   })[0]!;
 
-/** As in the pipeline: only the searches that are asked for are made. */
+/** As in the pipeline: only the searches that the rules require are run. */
 function searchAndPlan(
   rules: CompiledRuleSet,
   findingFor: FindingLookup,
-  past: string[] = [],
-  mailFacts = mail,
+  overrides: string[] = [],
+  message = mail,
   recipient = partner,
 ): RecipientPlan {
-  const searched = withFindings(recipient, requiredSearches(rules, mailFacts, recipient, past), findingFor);
+  const searched = withFindings(
+    recipient,
+    requiredSearches(rules, message, recipient, overrides),
+    findingFor,
+  );
   const monitored = monitorSearches(
     rules,
-    mailFacts,
+    message,
     searched,
-    planFor(rules, mailFacts, searched, past).rule,
+    planFor(rules, message, searched, overrides).rule,
   );
-  return planFor(rules, mailFacts, withFindings(searched, monitored, findingFor), past);
+  return planFor(rules, message, withFindings(searched, monitored, findingFor), overrides);
 }
 
-const result = (rules: object[], finding: ContentFinding, past: string[] = []): string =>
-  describePlan(searchAndPlan(compileRules(rules), () => finding, past)).result;
+const result = (rules: object[], finding: ContentFinding, overrides: string[] = []): string =>
+  describePlan(searchAndPlan(compileRules(rules), () => finding, overrides)).result;
 
 const ENCRYPTED = 'encrypted by smime';
 const UNCHANGED = 'passed on as it is';
@@ -121,13 +125,13 @@ describe('a condition on content', () => {
     const { end } = searchAndPlan(compileRules([...stops, CATCH_ALL]), () => UNREADABLE);
     assert.ok(end.kind === 'hold');
     assert.equal(end.override, OVERRIDES.unreadable);
-    const past = [OVERRIDES.unreadable];
-    assert.equal(result([...stops, CATCH_ALL], UNREADABLE, past), UNCHANGED);
+    const overrides = [OVERRIDES.unreadable];
+    assert.equal(result([...stops, CATCH_ALL], UNREADABLE, overrides), UNCHANGED);
     assert.equal(
-      result([...stops, rule('c', ibans('hold'), ENCRYPT), CATCH_ALL], UNREADABLE, past),
+      result([...stops, rule('c', ibans('hold'), ENCRYPT), CATCH_ALL], UNREADABLE, overrides),
       ENCRYPTED,
     );
-    assert.equal(result([...stops, CATCH_ALL], TWO_IBANS, past), 'held: held by rule');
+    assert.equal(result([...stops, CATCH_ALL], TWO_IBANS, overrides), 'held: held by rule');
   });
 
   it('quarantines rather than guesses if a search is missing', () => {
@@ -327,41 +331,45 @@ describe('randomly generated content rules', () => {
     ),
     hasCommand: fc.boolean(),
     key: fc.constantFrom('known', 'none', 'lookup failed'),
-    past: fc.constantFrom<string[]>([], [OVERRIDES.unreadable]),
+    overrides: fc.constantFrom<string[]>([], [OVERRIDES.unreadable]),
   });
 
   it('decide as if everything had been searched, and as if there were no monitor rules', async () => {
     let quarantined = 0;
-    const property = fc.property(scenario, ({ rules: ruleSpecs, last, findings, hasCommand, key, past }) => {
-      const generatedRules = ruleSpecs.map(([when, ruleAction, monitor], i) =>
-        rule(`r${i}`, when, ruleAction, { monitor }),
-      );
-      const rules = compileRules([...generatedRules, rule('rest', { always: true }, last)], {
-        commands: { plain: 'plain' },
-      });
-      const mailFacts = { ...mail, commands: new Set(hasCommand ? ['plain'] : []) };
-      const failedLookups = [{ failure: 'key-lookup-failed', methods: ['smime'], why: '' }] as const;
-      const recipient = {
-        ...partner,
-        possible: { ...partner.possible, smime: key === 'known' },
-        ...(key === 'lookup failed' && { failedLookups }),
-      };
-      const scanResult: FindingLookup = ({ query }) => findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
-      const plan = searchAndPlan(rules, scanResult, past, mailFacts, recipient);
-      const acting = compileRuleSet({
-        ...rules.source,
-        rules: rules.source.rules.filter(({ monitor }) => !monitor),
-      });
-      const everything = withFindings(
-        recipient,
-        acting.rules.flatMap(({ searches }) => searches),
-        scanResult,
-      );
-      assert.equal(planEffectKey(plan), planEffectKey(planFor(acting, mailFacts, everything, past)));
-      if (describePlan(plan).result !== QUARANTINED) return;
-      quarantined += 1;
-      assert.deepEqual(past, [], 'a released message is not quarantined for the same reason again');
-    });
+    const property = fc.property(
+      scenario,
+      ({ rules: ruleSpecs, last, findings, hasCommand, key, overrides }) => {
+        const generatedRules = ruleSpecs.map(([when, ruleAction, monitor], i) =>
+          rule(`r${i}`, when, ruleAction, { monitor }),
+        );
+        const rules = compileRules([...generatedRules, rule('rest', { always: true }, last)], {
+          commands: { plain: 'plain' },
+        });
+        const message = { ...mail, commands: new Set(hasCommand ? ['plain'] : []) };
+        const failedLookups = [{ failure: 'key-lookup-failed', methods: ['smime'], why: '' }] as const;
+        const recipient = {
+          ...partner,
+          possible: { ...partner.possible, smime: key === 'known' },
+          ...(key === 'lookup failed' && { failedLookups }),
+        };
+        const scanResult: FindingLookup = ({ query }) =>
+          findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
+        const plan = searchAndPlan(rules, scanResult, overrides, message, recipient);
+        const acting = compileRuleSet({
+          ...rules.source,
+          rules: rules.source.rules.filter(({ monitor }) => !monitor),
+        });
+        const everything = withFindings(
+          recipient,
+          acting.rules.flatMap(({ searches }) => searches),
+          scanResult,
+        );
+        assert.equal(planEffectKey(plan), planEffectKey(planFor(acting, message, everything, overrides)));
+        if (describePlan(plan).result !== QUARANTINED) return;
+        quarantined += 1;
+        assert.deepEqual(overrides, [], 'a released message is not quarantined for the same reason again');
+      },
+    );
     await fc.assert(property, { seed: fuzzSeed(20_261_230), numRuns: 600 });
     assert.ok(quarantined > 10, `${quarantined} messages were unreadable`);
   });

@@ -23,7 +23,7 @@ const rule = (name: string, more: Partial<Rule> = {}): Rule => ({
 const buildRuleSet = (...rules: Rule[]): RuleSet => ({ version: 1, commands: {}, rules });
 const redirect = (from: string, deliverTo: string, disabled = false): Rule =>
   rule(from, { disabled, when: { recipient: from }, passes: [{ deliverTo, actions: [{ do: 'nothing' }] }] });
-const mail = { zone: 'inside' } as MailFacts;
+const message = { zone: 'inside' } as MailFacts;
 const recipient = { address: 'bob@partner.example', isOurs: false } as RecipientFacts;
 
 describe('a disabled rule', () => {
@@ -33,9 +33,9 @@ describe('a disabled rule', () => {
       [false, 'first'],
     ] as const) {
       const ruleSet = buildRuleSet(rule('first', { disabled }), rule('second'));
-      assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, deciding);
+      assert.equal(chooseRule(compileRuleSet(ruleSet), message, recipient, [])?.rule.name, deciding);
       assert.deepEqual(
-        explainRules(ruleSet, mail, recipient).map((explained) => explained.rule),
+        explainRules(ruleSet, message, recipient).map((explained) => explained.rule),
         [deciding],
       );
     }

@@ -84,7 +84,7 @@ describe('a draft is rejected', () => {
     );
   });
 
-  it('when it is too large for the log', () => {
+  it('when it is too large for the event log', () => {
     const many = Array.from({ length: 30_000 }, (_, i) => `some-long-name-of-a-person-${i}@example.org`);
     assert.match(
       ruleProblems([], { lists: { many } }),
@@ -105,8 +105,8 @@ describe('a warning is given', () => {
       warningsFor({ sender: 'a.example' }, { all: [outgoing, { sender: 'a.example' }] }),
       /never reached: the earlier rule 'r0'/,
     );
-    const all = [outgoing, { direction: 'incoming' }, { direction: 'internal' }];
-    assert.match(warningsFor(...all, { always: true }), /^rules\.3\.when/);
+    const everyDirection = [outgoing, { direction: 'incoming' }, { direction: 'internal' }];
+    assert.match(warningsFor(...everyDirection, { always: true }), /^rules\.3\.when/);
     assert.equal(warningsFor({ all: [outgoing, { isSigned: true }] }, outgoing), '');
     assert.equal(warningsFor({ any: [{ isSigned: true }, outgoing] }, { always: true }), '');
     // A message released past the first rule reaches the second.

@@ -24,10 +24,16 @@ const decidedEarlier = (passes, encrypted = [SMIME], more = {}) => ({
 });
 
 /** The recipient has no key any more. */
-function plan(firstDecision, passes, past = [], facts = {}) {
+function plan(firstDecision, passes, overrides = [], facts = {}) {
   const possible = { smime: false, openpgp: false, pdf: true, webmail: true };
   const recipients = [{ ...partner, possible, tls: { level: 'dane', cause: '' }, firstDecision, ...facts }];
-  return decide(() => rules(passes), { mail, recipients, past, isPortalCopy: false, wordsGiven: [] })[0];
+  return decide(() => rules(passes), {
+    mail,
+    recipients,
+    past: overrides,
+    isPortalCopy: false,
+    wordsGiven: [],
+  })[0];
 }
 
 /** Why the message is stopped, or else its rule and the encryption of each copy. */

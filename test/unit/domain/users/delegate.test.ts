@@ -67,16 +67,16 @@ describe('a delegate', () => {
   const carol = delegation({ address: 'carol@example.org', deputy: 'alice@example.org' });
 
   it('receives mail for the whole period, as does the delegate of an absent delegate', () => {
-    const readers = (atMs: number, ...delegations: Delegation[]) =>
+    const delegatesAt = (atMs: number, ...delegations: Delegation[]) =>
       resolveDelegates('alice@example.org', atMs, lookupIn(...delegations)).delegates.map(
         ({ address }) => address,
       );
-    assert.deepEqual(readers(10 * DAY_MS - 1, delegation()), []);
-    assert.deepEqual(readers(10 * DAY_MS, delegation()), ['bob@example.org']);
-    assert.deepEqual(readers(20 * DAY_MS, delegation()), []);
-    assert.deepEqual(readers(15 * DAY_MS, delegation(), bob), ['bob@example.org', 'carol@example.org']);
+    assert.deepEqual(delegatesAt(10 * DAY_MS - 1, delegation()), []);
+    assert.deepEqual(delegatesAt(10 * DAY_MS, delegation()), ['bob@example.org']);
+    assert.deepEqual(delegatesAt(20 * DAY_MS, delegation()), []);
+    assert.deepEqual(delegatesAt(15 * DAY_MS, delegation(), bob), ['bob@example.org', 'carol@example.org']);
     assert.deepEqual(
-      readers(15 * DAY_MS, delegation(), bob, carol),
+      delegatesAt(15 * DAY_MS, delegation(), bob, carol),
       ['bob@example.org', 'carol@example.org'],
       'circular delegation does not loop',
     );

@@ -1,5 +1,5 @@
 /**
- * Backups with a real log and real keys: their contents under concurrent changes, and what a restore rejects.
+ * Backups with a real event log and real keys: their contents under concurrent changes, and what a restore rejects.
  *
  * @story
  */
@@ -48,9 +48,9 @@ function createBackup(
   onChunk: (piece: Buffer) => unknown = () => {},
   settings = gateway.parts.settings,
 ): Promise<Buffer> {
-  const order = { settings, name: 'test', madeAtMs: Date.now() };
+  const request = { settings, name: 'test', madeAtMs: Date.now() };
   const bytes = encryptBackup([key.publicKey], async (write) => {
-    await writeBackup(order, async (piece) => {
+    await writeBackup(request, async (piece) => {
       await onChunk(Buffer.from(piece));
       await write(piece);
     });
@@ -68,10 +68,10 @@ function restore(
   { privateKey = key.privateKey, signer = null as string | null, withMail = true } = {},
 ) {
   const layout = dataLayout(mkdtempSync(join(folder, 'data-')));
-  const order = { source: Readable.from([file]), privateKeys: [privateKey], signer };
+  const request = { source: Readable.from([file]), privateKeys: [privateKey], signer };
   return {
     layout,
-    done: restoreBackup(order, { layout, settingsFile: join(folder, 'sealgate.yaml'), withMail }),
+    done: restoreBackup(request, { layout, settingsFile: join(folder, 'sealgate.yaml'), withMail }),
   };
 }
 
@@ -108,7 +108,7 @@ describe('a backup', () => {
     assert.equal(readFileSync(join(layout.root, LONG_NAME), 'utf8'), 'a line\n');
   });
 
-  it('contains the log at one position, despite concurrent appends', async () => {
+  it('contains the event log at one position, despite concurrent appends', async () => {
     const { ledger } = gateway.parts;
     const { position } = await ledger.head();
     let changes = 0;
@@ -122,9 +122,9 @@ describe('a backup', () => {
     });
     assert.ok(changes > 3);
     assert.equal((await restore(file).done).proof.position, String(position));
-    const plain = await decryptArchive(file);
-    assert.ok(!plain.includes('new-0.example'));
-    assert.ok(!plain.includes('later/'));
+    const archive = await decryptArchive(file);
+    assert.ok(!archive.includes('new-0.example'));
+    assert.ok(!archive.includes('later/'));
   });
 
   it('contains nothing that was erased from or replaced in the vault', async () => {
@@ -136,10 +136,10 @@ describe('a backup', () => {
     await vault.delete('data-key/erased');
     await vault.put('data-key/kept', replaced);
     await vault.replace('data-key/kept', replaced, kept);
-    const plain = await decryptArchive(await createBackup());
-    assert.equal(plain.includes(erased), false);
-    assert.equal(plain.includes(replaced), false);
-    assert.equal(plain.includes(kept), true);
+    const archive = await decryptArchive(await createBackup());
+    assert.equal(archive.includes(erased), false);
+    assert.equal(archive.includes(replaced), false);
+    assert.equal(archive.includes(kept), true);
   });
 
   it('does not keep erased data on disk while it waits for its reader', async () => {
@@ -216,9 +216,9 @@ describe('a restore', () => {
   });
 
   it("rejects a modified and re-encrypted backup, and another gateway's backup", async () => {
-    const plain = await decryptArchive(intactBackup);
-    plain.write('A LINE', plain.indexOf('a line'));
-    await assertRestoreRefused(/changed after the gateway signed it/, await encryptArchive(plain));
+    const archive = await decryptArchive(intactBackup);
+    archive.write('A LINE', archive.indexOf('a line'));
+    await assertRestoreRefused(/changed after the gateway signed it/, await encryptArchive(archive));
     await assertRestoreRefused(/is signed by [0-9a-f]{32}, not by 0123/, intactBackup, { signer: '0123' });
   });
 
@@ -242,14 +242,14 @@ describe('a restore', () => {
 
 describe('the backup process', () => {
   const startBackupJob = (settingsFile: string | null) => {
-    const order = {
+    const request = {
       data: gateway.parts.layout.root,
       settingsFile,
       name: 'test',
       madeAtMs: 0,
       publicKeys: [key.publicKey],
     };
-    return startJob(order, new AbortController().signal);
+    return startJob(request, new AbortController().signal);
   };
 
   it('fails the restore test if the store returns different data, and leaves no scratch folder', async () => {

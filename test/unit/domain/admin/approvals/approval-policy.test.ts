@@ -5,16 +5,21 @@ import { approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.t
 import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(approvalPolicyDecider);
-const demanded = { type: 'ConsentDemanded', acts: ['export-private-key'], at: 1 } as const;
-const demand = { type: 'SetApprovalPolicy', acts: ['export-private-key'], approverCount: 2, at: 1 } as const;
+const required = { type: 'ConsentDemanded', acts: ['export-private-key'], at: 1 } as const;
+const requireApproval = {
+  type: 'SetApprovalPolicy',
+  acts: ['export-private-key'],
+  approverCount: 2,
+  at: 1,
+} as const;
 
 describe('the approval requirement', () => {
   it('is recorded once, and can be lifted', () => {
-    given().when(demand).records(demanded);
-    given(demanded).when(demand).recordsNothing();
-    given(demanded)
-      .when({ ...demand, acts: [], at: 2 })
-      .records({ ...demanded, acts: [], at: 2 });
+    given().when(requireApproval).records(required);
+    given(required).when(requireApproval).recordsNothing();
+    given(required)
+      .when({ ...requireApproval, acts: [], at: 2 })
+      .records({ ...required, acts: [], at: 2 });
   });
   it('is stored in schema 1, which earlier releases read, unless it names an action that they do not know', () => {
     for (const [action, schema] of [
@@ -22,14 +27,14 @@ describe('the approval requirement', () => {
       ['appoint-delegate', 2],
       ['all', 2],
     ] as const)
-      assert.equal(approvalPolicyDecider.minSchemaVersion?.({ ...demanded, acts: [action] }), schema, action);
+      assert.equal(approvalPolicyDecider.minSchemaVersion?.({ ...required, acts: [action] }), schema, action);
   });
   it('needs a second approver to be enabled, but not to be lifted', () => {
     given()
-      .when({ ...demand, approverCount: 1 })
+      .when({ ...requireApproval, approverCount: 1 })
       .refuses('no-second-person');
-    given(demanded)
-      .when({ ...demand, acts: [], approverCount: 1, at: 2 })
-      .records({ ...demanded, acts: [], at: 2 });
+    given(required)
+      .when({ ...requireApproval, acts: [], approverCount: 1, at: 2 })
+      .records({ ...required, acts: [], at: 2 });
   });
 });

@@ -17,13 +17,16 @@ function multipart(type: string, ...parts: readonly string[]): string {
 }
 
 /** Returns the names of the detachable files, and the message without those in `namesToRemove`. */
-function detach(mail: string, ...namesToRemove: readonly string[]): { detachable: string[]; rest: string } {
-  const octets = toOctets(Buffer.from(mail));
-  const parsed = parseMime(octets);
+function detach(
+  message: string,
+  ...namesToRemove: readonly string[]
+): { detachable: string[]; rest: string } {
+  const bytes = toOctets(Buffer.from(message));
+  const parsed = parseMime(bytes);
   assert.ok(parsed.kind === 'continue');
   const detachable = findDetachableFiles(parsed.value);
   const files = new Set(detachable.filter((part) => namesToRemove.includes(getFileName(part))));
-  const detached = detachFiles(octets, parsed.value, files);
+  const detached = detachFiles(bytes, parsed.value, files);
   return {
     detachable: detachable.map(getFileName).filter((name) => name !== ''),
     rest: Buffer.concat([...detached.octets.chunks()]).toString(),
@@ -32,12 +35,12 @@ function detach(mail: string, ...namesToRemove: readonly string[]): { detachable
 
 describe('a file in a message', () => {
   it('is removed with its delimiter, and all other bytes are unchanged', () => {
-    const mail = multipart('multipart/mixed', TEXT, file('a.cer'), file('b.pdf'), file('c.cer'));
-    const boundary = /boundary=(\w+)/.exec(mail)?.[1];
-    const { rest } = detach(mail, 'a.cer', 'c.cer');
+    const message = multipart('multipart/mixed', TEXT, file('a.cer'), file('b.pdf'), file('c.cer'));
+    const boundary = /boundary=(\w+)/.exec(message)?.[1];
+    const { rest } = detach(message, 'a.cer', 'c.cer');
     const expected = multipart('multipart/mixed', TEXT, file('b.pdf')).replaceAll(/\bb\d+\b/g, `${boundary}`);
     assert.equal(rest, expected);
-    assert.equal(detach(mail).rest, mail);
+    assert.equal(detach(message).rest, message);
   });
 
   it('stays if it is in a signed part or an attached message, or if nothing would be left', () => {
@@ -60,7 +63,7 @@ describe('a file in a message', () => {
   });
 
   it('stays if its detached signature is next to it', () => {
-    const mail = multipart('multipart/mixed', TEXT, file('a.asc'), file('a.asc.sig'));
-    assert.deepEqual(detach(mail).detachable, ['a.asc.sig']);
+    const message = multipart('multipart/mixed', TEXT, file('a.asc'), file('a.asc.sig'));
+    assert.deepEqual(detach(message).detachable, ['a.asc.sig']);
   });
 });

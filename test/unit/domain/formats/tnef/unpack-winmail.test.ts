@@ -44,18 +44,18 @@ describe('a winmail.dat', () => {
   });
 
   it('is replaced by its files, with their long names, and all other bytes are unchanged', () => {
-    const mail = outlookMail(simpleTnef('See the list.', FILES), 'See the list.');
-    const unpacked = unpackAndSummarise(mail);
+    const message = outlookMail(simpleTnef('See the list.', FILES), 'See the list.');
+    const unpacked = unpackAndSummarise(message);
     assert.equal(
       unpacked.shape,
       `multipart/mixed(text/plain, application/pdf ${LONG_NAME}, image/jpeg photo.jpg)`,
     );
     assert.equal(unpacked.content(LONG_NAME).toString(), '%PDF the list');
     assert.deepEqual(unpacked.notes, UNPACKED);
-    const tnefOffset = mail.indexOf('--t\r\nContent-Type: application/ms-tnef');
+    const tnefOffset = message.indexOf('--t\r\nContent-Type: application/ms-tnef');
     assert.deepEqual(
       Buffer.from(concatChunks(unpacked.octets.chunks(0, tnefOffset))),
-      mail.subarray(0, tnefOffset),
+      message.subarray(0, tnefOffset),
     );
   });
 
@@ -200,9 +200,9 @@ describe('a meeting in winmail.dat', () => {
 });
 
 describe('unreadable content', () => {
-  const notesOfUnchanged = (mail: Buffer): readonly string[] => {
-    const unpacked = unpackAndSummarise(mail);
-    assert.deepEqual(Buffer.from(concatChunks(unpacked.octets.chunks())), mail);
+  const notesOfUnchanged = (message: Buffer): readonly string[] => {
+    const unpacked = unpackAndSummarise(message);
+    assert.deepEqual(Buffer.from(concatChunks(unpacked.octets.chunks())), message);
     return unpacked.notes;
   };
   const intactFile = simpleTnef('x', FILES);
@@ -237,10 +237,10 @@ describe('unreadable content', () => {
       '--s',
       winmailPart(intactFile),
     ];
-    const mail = Buffer.from(
+    const message = Buffer.from(
       [...signed, '--s', 'Content-Type: application/pkcs7-signature', '', 'x', '--s--', ''].join('\r\n'),
     );
-    assert.match(notesOfUnchanged(mail)[0]!, /it is part of signed content/);
+    assert.match(notesOfUnchanged(message)[0]!, /it is part of signed content/);
   });
 
   it('such as an embedded object or a task stays in winmail.dat, next to the unpacked parts', () => {

@@ -50,14 +50,15 @@ const enabledRuleNames = ({ rules }: Tenant): unknown[] =>
 describe('the Exchange Online setup script', () => {
   it('turns on Enhanced Filtering only while the MX record names the gateway', () => {
     const tenant = usedTenant();
-    const enhancedFilteringFlags = (): unknown[] => tenant.inbound.map(({ EFSkipLastIP }) => EFSkipLastIP);
+    const enhancedFilteringByConnector = (): unknown[] =>
+      tenant.inbound.map(({ EFSkipLastIP }) => EFSkipLastIP);
     run(
       exchangeScript({ ...SETUP, mx: 'gateway', choices: { ...SETUP.choices, onlyFromGateway: true } }),
       tenant,
     );
-    assert.deepEqual(enhancedFilteringFlags(), [true, true]);
+    assert.deepEqual(enhancedFilteringByConnector(), [true, true]);
     run(exchangeScript(SETUP), tenant);
-    assert.deepEqual(enhancedFilteringFlags(), [false]);
+    assert.deepEqual(enhancedFilteringByConnector(), [false]);
   });
 
   it('has no condition on the spam level, which is not known when rules run', () => {

@@ -18,7 +18,7 @@ it("keeps the deciding rule's findings, and those of other rules only if they ch
   assert.deepEqual(findingsFor('Other', false), []);
 });
 
-it('names the counts or the virus, and nothing for an ordinary hold', () => {
+it('names the counts or the virus, and nothing for a rule without findings', () => {
   assert.match(
     formatFinding({ reason: 'ask the ward', rule: 'Health', findings: [health] }),
     /^IBAN × 2 \(rule 'Health'\); ask the ward$/,

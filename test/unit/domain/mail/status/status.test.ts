@@ -89,10 +89,10 @@ describe("the gateway's status", () => {
     assert.equal(match[2], computeMac(Buffer.from(covered)).toString('base64'));
   });
   it('is recognised after a scanner refolds its fields, but not on another message', async () => {
-    const mail = await stamp(bytes, verified, false, 'de');
+    const stamped = await stamp(bytes, verified, false, 'de');
     const isRecognised = (text: string): Promise<boolean> =>
       hasGatewayStatus(parseEntity(Buffer.from(text, 'latin1')).header, async (data) => computeMac(data));
-    const text = mail.toString('latin1');
+    const text = stamped.toString('latin1');
     assert.equal(await isRecognised(text), true);
     assert.equal(await isRecognised(text.replace('; status=', ';\r\n\t status=')), true);
     assert.equal(await isRecognised(text.replace('X-Sealgate-Report: ', 'X-Sealgate-Report: not ')), false);

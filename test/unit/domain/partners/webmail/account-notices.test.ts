@@ -1,5 +1,5 @@
 /**
- * The emails that external users get about their mailbox, in each language. They name the sender and the link, but
+ * The notifications that external users get about their mailbox, in each language. They name the sender and the link, but
  * reveal nothing of the message.
  */
 
@@ -23,7 +23,7 @@ const getText = ({ text, buttons = [], details }: NoticeContent): string =>
   [text, ...buttons.map(({ url }) => url), details].join('\n');
 
 for (const language of LANGUAGES) {
-  describe(`emails to external users, ${language}`, () => {
+  describe(`notifications to external users, ${language}`, () => {
     it('name the person who provides the password only if a sender shares it', () => {
       const facts = { sender: alice, link, address: mia };
       const notice = newMessageNotice(language, { ...facts, password: { sharedBy: 'bob@example.org' } });

@@ -49,18 +49,18 @@ describe('a webmail account', () => {
       .when({ ...resetFields, type: 'ResetWebmailPassword' })
       .refuses('unknown');
   });
-  it('has no short password if it was opened for one-time codes only, until one is issued', () => {
+  it('has no short password if it was created for one-time codes only, until one is issued', () => {
     const codeOnly = { ...opened, lock: null, isCodeOnly: true } as const;
     assert.equal(hasShortPassword(given(codeOnly).state()), false);
     assert.equal(hasShortPassword(given(codeOnly, { ...reset, lock: null }).state()), true);
     assert.equal(hasShortPassword(given(codeOnly, closed, { ...opened, lock: null }).state()), true);
   });
   it('is recorded in the old schema unless its password is short', () => {
-    const schemaOf = (event: WebmailAccountEvent) => webmailAccountDecider.minSchemaVersion?.(event);
-    assert.equal(schemaOf(opened), 1);
-    assert.equal(schemaOf(reset), 1);
-    assert.equal(schemaOf({ ...opened, lock: null }), 2);
-    assert.equal(schemaOf({ ...reset, lock: null }), 2);
+    const getSchemaVersion = (event: WebmailAccountEvent) => webmailAccountDecider.minSchemaVersion?.(event);
+    assert.equal(getSchemaVersion(opened), 1);
+    assert.equal(getSchemaVersion(reset), 1);
+    assert.equal(getSchemaVersion({ ...opened, lock: null }), 2);
+    assert.equal(getSchemaVersion({ ...reset, lock: null }), 2);
   });
   it('remembers the first sender when an operator sets the password', () => {
     assert.equal(given(opened, { ...reset, sender: '' }).state().sender, 'alice@example.org');

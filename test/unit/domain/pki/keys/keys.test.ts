@@ -134,7 +134,13 @@ describe("a partner's OpenPGP key", () => {
     expiresAt: 100,
     usages: ['sign', 'encrypt'],
   };
-  const fromMail = { type: 'ImportPartnerKey', fingerprint: 'ff', origin: 'mail', ...facts, at: 5 } as const;
+  const importFromMessage = {
+    type: 'ImportPartnerKey',
+    fingerprint: 'ff',
+    origin: 'mail',
+    ...facts,
+    at: 5,
+  } as const;
   const imported: PartnerKeyEvent = {
     type: 'PartnerKeyImported',
     fingerprint: 'ff',
@@ -144,7 +150,7 @@ describe("a partner's OpenPGP key", () => {
   };
   const trusted: PartnerKeyEvent = { type: 'PartnerKeyTrusted', at: 6 };
   it('is not trusted if it arrived by email', () => {
-    given().when(fromMail).records(imported);
+    given().when(importFromMessage).records(imported);
     assert.equal(given(imported).state().status, 'untrusted');
   });
   it('is trusted if an operator imports it', () => {
@@ -161,19 +167,19 @@ describe("a partner's OpenPGP key", () => {
     const longLived = { ...imported, publicKey: 'LONG', expiresAt: 300 };
     for (const copy of [old, older])
       given(longLived, trusted)
-        .when({ ...fromMail, ...copy, at: 150 })
+        .when({ ...importFromMessage, ...copy, at: 150 })
         .recordsNothing();
     given(imported, trusted)
-      .when({ ...fromMail, ...older, at: 150 })
+      .when({ ...importFromMessage, ...older, at: 150 })
       .recordsNothing();
   });
   it('stays trusted when it is updated', () => {
     const extended = { ...facts, publicKey: 'BBBB', expiresAt: 200 };
     const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...extended, at: 5 };
     given(imported, trusted)
-      .when({ ...fromMail, ...extended })
+      .when({ ...importFromMessage, ...extended })
       .records(updated);
-    given(imported).when(fromMail).recordsNothing();
+    given(imported).when(importFromMessage).recordsNothing();
     assert.equal(given(imported, trusted, updated).state().status, 'trusted');
   });
   it("is revoked by a copy that carries its owner's revocation", () => {
@@ -181,10 +187,10 @@ describe("a partner's OpenPGP key", () => {
     const revoked: PartnerKeyEvent = { type: 'PartnerKeyRevoked', at: 5 };
     const updated: PartnerKeyEvent = { type: 'PartnerKeyUpdated', origin: 'mail', ...withdrawn, at: 5 };
     given(imported, trusted)
-      .when({ ...fromMail, ...withdrawn, revoked: true })
+      .when({ ...importFromMessage, ...withdrawn, revoked: true })
       .records(updated, revoked);
     given()
-      .when({ ...fromMail, origin: 'operator', revoked: true })
+      .when({ ...importFromMessage, origin: 'operator', revoked: true })
       .records({ ...imported, origin: 'operator' }, revoked);
   });
   it('does not gain an additional address from an outside copy', () => {
@@ -194,19 +200,19 @@ describe("a partner's OpenPGP key", () => {
       addresses: ['bob@partner.example', 'ceo@partner.example'],
     };
     given(imported)
-      .when({ ...fromMail, ...withExtraAddress })
+      .when({ ...importFromMessage, ...withExtraAddress })
       .refuses('address-change-needs-operator');
     given(imported)
-      .when({ ...fromMail, ...withExtraAddress, origin: 'operator' })
+      .when({ ...importFromMessage, ...withExtraAddress, origin: 'operator' })
       .records({ type: 'PartnerKeyUpdated', origin: 'operator', ...withExtraAddress, at: 5 });
   });
   it('without an address is accepted from an operator, but not from a message', () => {
     const withoutAddress = { ...facts, addresses: [] };
     given()
-      .when({ ...fromMail, ...withoutAddress })
+      .when({ ...importFromMessage, ...withoutAddress })
       .refuses('no-address');
     given()
-      .when({ ...fromMail, ...withoutAddress, origin: 'operator' })
+      .when({ ...importFromMessage, ...withoutAddress, origin: 'operator' })
       .records({ ...imported, ...withoutAddress, origin: 'operator' });
   });
   it('can be distrusted, or revoked permanently', () => {
@@ -217,7 +223,7 @@ describe("a partner's OpenPGP key", () => {
     given(imported, distrusted).when({ type: 'RevokePartnerKey', at: 8 }).records(revoked);
     given(imported, revoked).when({ type: 'RevokePartnerKey', at: 9 }).recordsNothing();
     given(imported, revoked).when({ type: 'TrustPartnerKey', at: 9 }).refuses('revoked');
-    given(imported, revoked).when(fromMail).refuses('revoked');
+    given(imported, revoked).when(importFromMessage).refuses('revoked');
     given().when({ type: 'RevokePartnerKey', at: 9 }).refuses('unknown');
   });
 });

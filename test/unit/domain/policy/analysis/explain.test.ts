@@ -9,7 +9,7 @@ import { chooseRule } from '#domain/policy/rules/choose-rule.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 
-const mail = {
+const message = {
   zone: 'inside',
   listener: 'inside',
   peerTls: false,
@@ -44,7 +44,7 @@ function createRuleSet(...conditions: object[]): RuleSet {
 }
 
 const testedValue = (when: object): string => {
-  const condition = explainRules(createRuleSet(when), mail, recipient)[0]?.when;
+  const condition = explainRules(createRuleSet(when), message, recipient)[0]?.when;
   assert.ok(condition && 'saw' in condition);
   return condition.saw;
 };
@@ -68,7 +68,7 @@ describe('an explanation', () => {
       { any: [{ direction: 'incoming' }, { sizeOver: 10_000 }] },
       { always: true },
     );
-    const explained = explainRules(ruleSet, mail, recipient);
+    const explained = explainRules(ruleSet, message, recipient);
     assert.deepEqual(
       explained.map(({ rule, holds }) => ({ rule, holds })),
       [
@@ -76,7 +76,7 @@ describe('an explanation', () => {
         { rule: '1', holds: true },
       ],
     );
-    assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, '1');
+    assert.equal(chooseRule(compileRuleSet(ruleSet), message, recipient, [])?.rule.name, '1');
     const toResultTree = (condition: EvaluatedCondition): unknown =>
       'members' in condition
         ? { group: condition.group, holds: condition.holds, members: condition.members.map(toResultTree) }
@@ -89,7 +89,9 @@ describe('an explanation', () => {
   });
 
   it('continues past a rule from which an operator released the message', () => {
-    const explained = explainRules(createRuleSet({ always: true }, { always: true }), mail, recipient, ['0']);
+    const explained = explainRules(createRuleSet({ always: true }, { always: true }), message, recipient, [
+      '0',
+    ]);
     assert.deepEqual(
       explained.map(({ rule, isLetPast }) => ({ rule, isLetPast })),
       [
@@ -102,7 +104,7 @@ describe('an explanation', () => {
   it('has a value to show for every condition kind', () => {
     for (const [kind, { begin, describeValue }] of Object.entries(CONDITION_KINDS))
       assert.equal(
-        typeof describeValue(mail, recipient, begin as never, compileDefinitions({ commands: {} })),
+        typeof describeValue(message, recipient, begin as never, compileDefinitions({ commands: {} })),
         'string',
         kind,
       );

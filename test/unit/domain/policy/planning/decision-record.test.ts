@@ -22,7 +22,7 @@ const fields = fc.dictionary(
   fc.array(text, { maxLength: 2 }),
 );
 
-const mail: fc.Arbitrary<MailFacts> = fc
+const message: fc.Arbitrary<MailFacts> = fc
   .record({
     zone: fc.constantFrom('inside' as const, 'outside' as const),
     sender: fc.option(fc.constantFrom('alice@example.org', 'bob@partner.example')),
@@ -101,7 +101,7 @@ function lookupFor(rules: RuleSet): RuleSetLookup {
 }
 
 const view: fc.Arbitrary<DecisionView> = fc.record({
-  mail,
+  mail: message,
   recipients: fc.array(recipient, { minLength: 1, maxLength: 3 }),
   past: fc.constantFrom([], ['rule 0']),
   isPortalCopy: fc.boolean(),

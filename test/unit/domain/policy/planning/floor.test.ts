@@ -209,7 +209,7 @@ describe('a message that repeats a hidden subject', () => {
   const repeat = { ...mail, repeatsHiddenSubject: true } as const;
   const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: true, webmail: true } };
   /** The first copy's encryption and header policy, or how the plan ends if it has no copy. */
-  const encryptionOf = ({ copies, end }) =>
+  const describeEncryption = ({ copies, end }) =>
     copies[0] ? `${copies[0].protection.encrypt} ${copies[0].protection.headers}` : end.kind;
 
   it('is encrypted like the original in a rule set without a rule for conversations', () => {
@@ -225,7 +225,7 @@ describe('a message that repeats a hidden subject', () => {
     );
     const rules = compileRules([forPartner, byKeyword, RELAY], { commands: { secure: 'secure' } });
     const plan = planRecipient(rules, repeat, keyless);
-    assert.equal(encryptionOf(plan), 'pdf hidden');
+    assert.equal(describeEncryption(plan), 'pdf hidden');
     assert.match(plan.reasons.map(formatReason).join('\n'), /hidden earlier/);
     assert.equal(plan.asks?.hidesSubject, true);
   });
@@ -235,9 +235,9 @@ describe('a message that repeats a hidden subject', () => {
       [rule('exempt', { recipient: BOB }, { do: 'nothing' }), CONVERSATION],
       WITH_OVERRIDE,
     );
-    assert.equal(encryptionOf(planRecipient(rules, repeat, keyless)), 'webmail hidden');
+    assert.equal(describeEncryption(planRecipient(rules, repeat, keyless)), 'webmail hidden');
     assert.equal(
-      encryptionOf(planRecipient(rules, { ...repeat, commands: new Set(['plain']) }, keyless)),
+      describeEncryption(planRecipient(rules, { ...repeat, commands: new Set(['plain']) }, keyless)),
       'null copied',
     );
   });
@@ -254,8 +254,8 @@ describe('a message that repeats a hidden subject', () => {
     const rules = compileRules([
       rule('if possible', { always: true }, encrypt(['openpgp'], { otherwise: 'clear' })),
     ]);
-    assert.equal(encryptionOf(planRecipient(rules, repeat, partner)), 'openpgp hidden');
-    assert.equal(encryptionOf(planRecipient(rules, repeat, keyless)), 'back-to-sender');
+    assert.equal(describeEncryption(planRecipient(rules, repeat, partner)), 'openpgp hidden');
+    assert.equal(describeEncryption(planRecipient(rules, repeat, keyless)), 'back-to-sender');
   });
 
   it('loses all its text if it is an automatic message that is stripped', () => {

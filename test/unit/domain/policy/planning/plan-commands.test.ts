@@ -27,7 +27,7 @@ function planFor(
   const parsed = parseRuleSet({ version: 1, commands: { plain: 'plain' }, ...options, rules });
   assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
   const ruleSet = compileRuleSet(parsed.ruleSet);
-  const mail = {
+  const message = {
     zone: 'inside',
     sender: 'alice@example.org',
     author: 'alice@example.org',
@@ -41,7 +41,13 @@ function planFor(
     possible: { smime: hasCertificate, openpgp: false, pdf: false },
     impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
   } as unknown as RecipientFacts;
-  const view = { mail, recipients: [recipient], past: [], isPortalCopy: false, wordsGiven: ['plain'] };
+  const view = {
+    mail: message,
+    recipients: [recipient],
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: ['plain'],
+  };
   return decide(() => ruleSet, view)[0]!;
 }
 

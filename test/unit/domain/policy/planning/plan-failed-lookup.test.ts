@@ -61,13 +61,13 @@ describe('after a failed lookup, a message', () => {
   });
 
   it('waits for the certificate of a delegate', () => {
-    const reader = {
+    const delegate = {
       ...withFailedLookup,
       address: 'deputy@example.org',
       withPrivate: true,
       isAddressed: false,
     };
-    const absent = { ...partner, absent: { alone: true, readers: [reader] } };
+    const absent = { ...partner, absent: { alone: true, readers: [delegate] } };
     assert.ok(planFor([rule([encrypt('clear', 'smime')])], absent).awaitsLookup);
   });
 

@@ -40,8 +40,8 @@ const unknownUser = (change: Partial<PendingDirectoryLookup> = {}, groups: strin
   unknown: { ...unansweredLookup, ...change },
 });
 
-const buildView = (senderPerson: UserFacts, recipient: RecipientFacts = partner) => ({
-  mail: { ...mail, senderPerson },
+const buildView = (user: UserFacts, recipient: RecipientFacts = partner) => ({
+  mail: { ...mail, senderPerson: user },
   recipients: [recipient],
   past: [],
   isPortalCopy: false,

@@ -7,7 +7,7 @@ import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 
-const mail = {
+const message = {
   zone: 'inside',
   sender: 'alice@example.org',
   author: 'alice@example.org',
@@ -29,7 +29,7 @@ const partner: RecipientFacts = {
 function listRequiredKeys(
   rules: readonly object[] | null,
   change: Partial<RecipientFacts> = {},
-  facts = mail,
+  facts = message,
 ) {
   const parsed =
     rules === null ? { ruleSet: DEFAULT_RULE_SET } : parseRuleSet({ version: 1, commands: {}, rules });
@@ -68,7 +68,7 @@ describe('a missing key', () => {
     assert.deepEqual(listRequiredKeys([rule({ always: true }, { do: 'nothing' })]), []);
     assert.deepEqual(listRequiredKeys([rule({ always: true }, encrypt('pdf', 'smime'))]), []);
     assert.deepEqual(listRequiredKeys(null, { isOurs: true }), []);
-    assert.deepEqual(listRequiredKeys(null, {}, { ...mail, zone: 'outside' }), []);
+    assert.deepEqual(listRequiredKeys(null, {}, { ...message, zone: 'outside' }), []);
     assert.deepEqual(listRequiredKeys(null, { possible: { smime: false, openpgp: true, pdf: true } }), []);
   });
 });

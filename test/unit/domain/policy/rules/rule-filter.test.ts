@@ -37,11 +37,11 @@ function trackHeaderReads(): { facts: MailFacts; headerReads: string[] } {
 /** A long rule set in which most rules fail, because each condition is combined with those of the next rules. */
 const longRuleSet = fc.array(randomRuleSet, { minLength: 6, maxLength: 8 }).map((ruleSets): RuleSet => {
   const parsed = ruleSets.map((ruleSet) => ruleSetSchema.parse(ruleSet));
-  const all = parsed.flatMap(({ rules }) => rules);
-  const rules = all.map((rule, n) => ({
+  const sourceRules = parsed.flatMap(({ rules }) => rules);
+  const rules = sourceRules.map((rule, n) => ({
     ...rule,
     name: `rule ${n}`,
-    when: { all: all.slice(n, n + 3).map(({ when }) => when) },
+    when: { all: sourceRules.slice(n, n + 3).map(({ when }) => when) },
   }));
   return { ...(parsed[0] as RuleSet), rules };
 });
@@ -66,13 +66,13 @@ describe('the rules, evaluated for many recipients of one message', () => {
     const check = (ruleSet: RuleSet, facts: MailFacts, recipients: RecipientFacts[]): void => {
       const compiled = compileRuleSet(ruleSet);
       for (const [n, recipient] of recipients.entries()) {
-        const past = ruleSet.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
+        const overrides = ruleSet.rules.filter((_, i) => i % 3 === n % 3).map(({ name }) => name);
         const firstMatch = compiled.rules.find(
-          (candidate) => candidate.matches(facts, recipient) && !isSkipped(candidate.rule, past),
+          (candidate) => candidate.matches(facts, recipient) && !isSkipped(candidate.rule, overrides),
         );
-        assert.equal(chooseRule(compiled, facts, recipient, past), firstMatch ?? null);
-        const fresh = findCandidateRules(compiled, { ...facts }, recipient, past);
-        assert.deepEqual(findCandidateRules(compiled, facts, recipient, past), fresh);
+        assert.equal(chooseRule(compiled, facts, recipient, overrides), firstMatch ?? null);
+        const fresh = findCandidateRules(compiled, { ...facts }, recipient, overrides);
+        assert.deepEqual(findCandidateRules(compiled, facts, recipient, overrides), fresh);
       }
     };
     const recipients = fc.array(arbitraryRecipient, { minLength: 6 });

@@ -28,18 +28,21 @@ describe('the rule set', () => {
   });
 
   it('is never saved if it is invalid', () => {
-    const book = { version: 1, commands: {}, rules: [{ name: '' }] } as unknown as RuleSet;
-    const decision = ruleSetDecider.decide({ type: 'SaveRuleSetDraft', book, at }, stateAfter());
+    const ruleSet = { version: 1, commands: {}, rules: [{ name: '' }] } as unknown as RuleSet;
+    const decision = ruleSetDecider.decide({ type: 'SaveRuleSetDraft', book: ruleSet, at }, stateAfter());
     assert.deepEqual(decision, { kind: 'refused', refusal: 'malformed' });
   });
 
   it('is published with a rule that can never match, as saved by an older version', () => {
     const [rule, ...rules] = DEFAULT_RULE_SET.rules;
-    const book = { ...DEFAULT_RULE_SET, rules: [{ ...rule!, when: { sender: 'Jo Doe' } }, ...rules] };
-    const old = stateAfter({ type: 'RuleBookDraftSaved', book, at });
-    assert.deepEqual(old.draft?.book, book);
+    const ruleSet = { ...DEFAULT_RULE_SET, rules: [{ ...rule!, when: { sender: 'Jo Doe' } }, ...rules] };
+    const old = stateAfter({ type: 'RuleBookDraftSaved', book: ruleSet, at });
+    assert.deepEqual(old.draft?.book, ruleSet);
     const decision = ruleSetDecider.decide({ type: 'PublishRuleSetDraft', at }, old);
-    assert.deepEqual(decision, { kind: 'accepted', events: [{ type: 'RuleBookPublished', book, at }] });
+    assert.deepEqual(decision, {
+      kind: 'accepted',
+      events: [{ type: 'RuleBookPublished', book: ruleSet, at }],
+    });
   });
 
   it('records nothing when there is no draft to discard', () => {
@@ -48,8 +51,8 @@ describe('the rule set', () => {
   });
 
   it('is written in the older schema as long as it uses no newer features', () => {
-    const getSchema = (book: RuleSet): number =>
-      encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }).schema;
+    const getSchema = (ruleSet: RuleSet): number =>
+      encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book: ruleSet, at }).schema;
     const older = defaultRuleSetForFormat(2);
     assert.ok('ruleSet' in parseRuleSet(older));
     assert.equal(getSchema(DEFAULT_RULE_SET), 2);
@@ -62,8 +65,8 @@ describe('the rule set', () => {
 
   it('needs a newer log format if it has commands that an older gateway would ignore', () => {
     const formatWith = (secure: string | string[]): number | null => {
-      const book = { ...DEFAULT_RULE_SET, commands: { secure } };
-      return findLogFormat(encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }));
+      const ruleSet = { ...DEFAULT_RULE_SET, commands: { secure } };
+      return findLogFormat(encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book: ruleSet, at }));
     };
     assert.equal(formatWith('secure'), 3);
     assert.equal(formatWith('[secure]'), 4);

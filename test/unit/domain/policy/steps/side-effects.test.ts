@@ -180,15 +180,15 @@ describe('notifications and key generation', () => {
   });
 
   it('generate keys for internal users only', () => {
-    const keysFor = (who: string, recipient: RecipientFacts) =>
-      planFor([{ actions: [{ do: 'nothing' }, { do: 'makeKeys', for: who }] }], recipient).asks?.makeKeys;
+    const keysFor = (party: string, recipient: RecipientFacts) =>
+      planFor([{ actions: [{ do: 'nothing' }, { do: 'makeKeys', for: party }] }], recipient).asks?.makeKeys;
     const kinds = ['smime', 'openpgp'];
     assert.deepEqual(keysFor('sender', bob), [{ address: 'alice@example.org', kinds }]);
     assert.deepEqual(keysFor('recipient', carol), [{ address: carol.address, kinds }]);
     assert.equal(keysFor('recipient', bob), undefined);
   });
 
-  it('are told if the rule hides the subject', () => {
+  it('carry the flag of a rule that hides the subject', () => {
     assert.equal(planFor([{ actions: [{ ...encrypt, headers: 'hidden' }] }]).asks?.hidesSubject, true);
   });
 

@@ -81,7 +81,7 @@ describe('signIn', () => {
     assert.equal(plan('no-number', link(['sms'])).copies[0]?.linksFiles, undefined);
   });
 
-  it('asks the directory for the number, and waits for it instead of sending unencrypted', () => {
+  it('looks the number up in the directory, and waits for it instead of sending unencrypted', () => {
     const unknown = {
       addresses: [partner.address],
       because: 'not-asked',

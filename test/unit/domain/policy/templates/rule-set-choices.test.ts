@@ -69,7 +69,7 @@ it('uses the same methods and sign-in for the keyword, content and conversations
   assert.deepEqual(added?.passes, webmailRules[2]?.passes);
 });
 
-it('counts photos and scans as sensitive only if asked to', () => {
+it('counts photos and scans as sensitive only if that option is chosen', () => {
   const unreadableChoices = (encryptUnreadable: boolean): string[] =>
     JSON.stringify(fromChoices({ content: ['health'], encryptUnreadable })).match(
       /(?<="unreadable":")[a-z-]+/g,

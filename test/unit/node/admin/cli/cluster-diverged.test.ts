@@ -14,8 +14,8 @@ const row = {
 };
 
 function runCluster(responses: Record<string, unknown>, ...args: string[]): ReturnType<typeof runWith> {
-  const all: Record<string, unknown> = { 'divergences.list': [row], ...responses };
-  return runWith((procedure) => all[procedure], 'cluster', ...args);
+  const responsesByProcedure: Record<string, unknown> = { 'divergences.list': [row], ...responses };
+  return runWith((procedure) => responsesByProcedure[procedure], 'cluster', ...args);
 }
 
 it('lists the items that a merge would add', async () => {

@@ -99,11 +99,18 @@ it('fails when a member is up but accepts no mail', async () => {
 
 it('reports a failed drain or removal as past, with the command that dismisses it', async () => {
   const { node, name } = pairWithWitness.members[1]!;
-  for (const [aim, verb] of [
+  for (const [goal, verb] of [
     ['empty', 'drain'],
     ['out', 'remove'],
   ] as const) {
-    const departure = { node, name, aim, reason: 'new disks', sinceMs: 1, givenUp: '6 messages are left' };
+    const departure = {
+      node,
+      name,
+      aim: goal,
+      reason: 'new disks',
+      sinceMs: 1,
+      givenUp: '6 messages are left',
+    };
     const { text } = await runClusterStatus(
       withMembers({ ...pairWithWitness, departure }, {}, { alive: false }),
     );

@@ -40,12 +40,12 @@ describe('a long list in the CLI', () => {
       const n = Number(next);
       return { rows: pages[n] ?? [], next: n < 3 ? String(n + 1) : null };
     };
-    const screen = await followCursor(1, fetchPage);
-    const all = await followCursor(Infinity, fetchPage);
-    assert.deepEqual(screen.rows, ['a']);
-    assert.equal(screen.isTruncated, true);
-    assert.deepEqual(all.rows, ['a', 'b', 'c']);
-    assert.equal(all.isTruncated, false);
+    const firstScreen = await followCursor(1, fetchPage);
+    const allPages = await followCursor(Infinity, fetchPage);
+    assert.deepEqual(firstScreen.rows, ['a']);
+    assert.equal(firstScreen.isTruncated, true);
+    assert.deepEqual(allPages.rows, ['a', 'b', 'c']);
+    assert.equal(allPages.isTruncated, false);
   });
 
   it('formats a table with more rows than a function call can have arguments', () => {

@@ -23,8 +23,8 @@ describe('a table', () => {
     );
   });
   it('keeps untrusted text on one line, without control characters', () => {
-    const answer = '550 no\r\n7  admin  trusted \x1b[2J\u202egnp.exe';
-    assert.deepEqual(table([answer], { answer: (text) => text }), [
+    const reply = '550 no\r\n7  admin  trusted \x1b[2J\u202egnp.exe';
+    assert.deepEqual(table([reply], { answer: (text) => text }), [
       'answer',
       '550 no  7  admin  trusted  [2J gnp.exe',
     ]);

@@ -5,11 +5,11 @@ import { it } from 'node:test';
 import { toQueuedRow } from '#node/admin/features/mail/queue/queued-messages.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
-const buildPage = (row: object, silent: string[] = []): object => ({
+const buildPage = (row: object, unresponsiveGateways: string[] = []): object => ({
   rows: [{ ...row, gateway: '' }],
   next: null,
   total: 1,
-  silent,
+  silent: unresponsiveGateways,
   partial: [],
   otherGateways: [],
 });

@@ -36,10 +36,10 @@ it('shows how a protected message arrived, and how any other message was sent', 
 
 it('shows a message as deferred, never as delivered, while the next hop does not accept it', async () => {
   const bob = ['bob@partner.example'];
-  const moment = { atMs: 0, afterMs: 0, recipients: bob, host: '', answer: '', by: '', reason: '' };
+  const entry = { atMs: 0, afterMs: 0, recipients: bob, host: '', answer: '', by: '', reason: '' };
   const timeline = [
-    { ...moment, what: 'queued' },
-    { ...moment, what: 'attempt-deferred', answer: 'ECONNREFUSED' },
+    { ...entry, what: 'queued' },
+    { ...entry, what: 'attempt-deferred', answer: 'ECONNREFUSED' },
   ];
   const copy = { queueId: 'q', deliverTo: 'bob@partner.example', protection: 'smime', status: 'deferred' };
   const recipient = {
@@ -53,7 +53,7 @@ it('shows a message as deferred, never as delivered, while the next hop does not
   };
   const verdict = { encryption: 'opened', signature: 'not-verified', problem: 'around-encryption' };
   const decision = { verdict, stages: [], recipients: [{ ...recipient, copies: [copy] }] };
-  const answers = [{ kind: 'encrypted', method: 'smime', rule: 'All' }];
+  const outcomes = [{ kind: 'encrypted', method: 'smime', rule: 'All' }];
   const facts = {
     spoolId: 'a',
     atMs: 0,
@@ -65,8 +65,8 @@ it('shows a message as deferred, never as delivered, while the next hop does not
     hops: [],
     status: 'deferred',
   };
-  const mail = { ...facts, decision, timeline, answers };
-  const { isOk, text } = await runWith(() => ({ mail, silent: [] }), 'trace', 'a');
+  const message = { ...facts, decision, timeline, answers: outcomes };
+  const { isOk, text } = await runWith(() => ({ mail: message, silent: [] }), 'trace', 'a');
   const printed = text.split('\n');
   assert.equal(isOk, true);
   assert.ok(printed.includes('protection on arrival: decrypted, signed outside the encryption'));
@@ -104,8 +104,8 @@ it('explains each outcome in a sentence, and names a rule only if one applied', 
     ['not-asked', 'Not encrypted: no rule requires it.'],
     ['decrypt-request', 'Processed as a decryption request.'],
   ]) {
-    const mail = { ...facts, decision, timeline: [], answers: [{ kind, rule: '' }] };
-    const { text } = await runWith(() => ({ mail, silent: [] }), 'trace', 'a');
+    const message = { ...facts, decision, timeline: [], answers: [{ kind, rule: '' }] };
+    const { text } = await runWith(() => ({ mail: message, silent: [] }), 'trace', 'a');
     assert.ok(text.split('\n').includes(`  ${sentence}`), text);
     assert.doesNotMatch(text, /by rule|^stages/m);
   }
@@ -113,8 +113,8 @@ it('explains each outcome in a sentence, and names a rule only if one applied', 
     ['all', /the rule "R" would encrypt this automatic message, so its subject and content were removed/],
     ['quotes', /so its quoted content and attachments were removed/],
   ] as const) {
-    const mail = { ...facts, decision, timeline: [], answers: [{ kind: 'stripped', removed, rule: 'R' }] };
-    assert.match((await runWith(() => ({ mail, silent: [] }), 'trace', 'a')).text, sentence);
+    const message = { ...facts, decision, timeline: [], answers: [{ kind: 'stripped', removed, rule: 'R' }] };
+    assert.match((await runWith(() => ({ mail: message, silent: [] }), 'trace', 'a')).text, sentence);
   }
 });
 
