@@ -36,8 +36,8 @@ const getBuiltins = (module: string): Builtin[] =>
     const trustByPem = new Map<string, string>();
     for (const [, name, trust] of listing.matchAll(/^(Builtin Object Token:.*?) +(\w*,\w*,\w*) *$/gm)) {
       // certutil prints every certificate that has this one's subject.
-      const all = run('certutil', '-L', '-d', '.', '-n', name!, '-a').toString();
-      for (const [pem] of all.matchAll(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g)) {
+      const pems = run('certutil', '-L', '-d', '.', '-n', name!, '-a').toString();
+      for (const [pem] of pems.matchAll(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g)) {
         assert.equal(trustByPem.get(pem) ?? trust, trust, name);
         trustByPem.set(pem, trust!);
       }

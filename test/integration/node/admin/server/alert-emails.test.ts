@@ -34,21 +34,21 @@ const gatewayGone: Alert = {
   of: 'cluster',
   isUrgent: true,
 };
-let shared: RealParts;
+let base: RealParts;
 before(async () => {
-  shared = await realParts();
+  base = await realParts();
 });
-after(() => shared?.stop());
+after(() => base?.stop());
 
 /** This gateway is responsible for cluster alerts, and an email channel is configured. */
-async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) {
-  const layout = dataLayout(join(shared.parts.layout.root, randomUUID().slice(0, 8)));
+async function createGateway(t: TestContext, ...others: { parts: MonitorDeps }[]) {
+  const layout = dataLayout(join(base.parts.layout.root, randomUUID().slice(0, 8)));
   mkdirSync(layout.root);
   openQueueKey(layout);
   const { close: stopSend } = await serveHeartbeat(layout.sendHeartbeatSocket, assert.ifError);
   t.after(stopSend);
   const parts: MonitorDeps = {
-    ...shared.parts,
+    ...base.parts,
     layout,
     isLeader: async () => true,
     fetch: { post: () => assert.fail('there is no webhook') },
@@ -68,11 +68,11 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
     },
   };
   const monitorDeps = {
-    ...shared.parts,
+    ...base.parts,
     alertMonitor: createAlertMonitor({ ...parts, incidents: NO_INCIDENTS }),
   };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
-  await createAlertsService(monitorDeps).setChannel(channel, shared.asActor('cli'));
+  await createAlertsService(monitorDeps).setChannel(channel, base.asActor('cli'));
   return {
     parts,
     stopSend,
@@ -85,8 +85,13 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
 }
 
 it('alert emails are sent once, by a gateway that is running and has its send process', async (t) => {
-  const others = [await gatewayWith(t), await gatewayWith(t), await gatewayWith(t), await gatewayWith(t)];
-  const stopped = await gatewayWith(t, ...others);
+  const others = [
+    await createGateway(t),
+    await createGateway(t),
+    await createGateway(t),
+    await createGateway(t),
+  ];
+  const stopped = await createGateway(t, ...others);
   for (const member of [stopped, others[0]]) member?.setLevel('stopped');
   await others[1]?.stopSend();
   others[2]?.setLevel('draining');
@@ -100,8 +105,8 @@ it('alert emails are sent once, by a gateway that is running and has its send pr
 });
 
 it('alert emails are sent by another gateway if the queue cannot be written', async (t) => {
-  const other = await gatewayWith(t);
-  const full = await gatewayWith(t, other);
+  const other = await createGateway(t);
+  const full = await createGateway(t, other);
   rmSync(full.parts.layout.queueIncoming, { recursive: true, force: true });
   writeFileSync(full.parts.layout.queueIncoming, '');
   await full.poll();
@@ -111,10 +116,10 @@ it('alert emails are sent by another gateway if the queue cannot be written', as
 });
 
 it('the channel is marked as failing if no gateway can send, and its emails are sent as soon as one can', async (t) => {
-  const single = await gatewayWith(t);
+  const single = await createGateway(t);
   single.setLevel('stopped');
   await single.poll();
-  shared.advance(3_600_000);
+  base.advance(3_600_000);
   await single.poll();
   assert.match(await single.readChannelProblems(), /this gateway is stopped/);
   single.setLevel('running');
@@ -124,23 +129,23 @@ it('the channel is marked as failing if no gateway can send, and its emails are 
 });
 
 it("alert emails are accepted from another gateway only for a channel's address", async (t) => {
-  const { parts, countQueued } = await gatewayWith(t);
-  const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
+  const { parts, countQueued } = await createGateway(t);
+  const email = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
-    await createPeerRequestDispatcher([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail }),
+    await createPeerRequestDispatcher([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail: email }),
     { isQueued: false },
   );
   assert.equal(countQueued(), 0);
 });
 
 it('the channel is marked as failing from when its mail domain is removed until it is added again', async (t) => {
-  const { poll, readChannelProblems, countQueued } = await gatewayWith(t);
-  const users = usersService(shared.parts);
+  const { poll, readChannelProblems, countQueued } = await createGateway(t);
+  const users = usersService(base.parts);
   const ours = { domain: 'example.org' };
-  await users.removeDomain(ours, shared.asActor('cli'));
+  await users.removeDomain(ours, base.asActor('cli'));
   assert.match(await readChannelProblems(), /the mail domain of it@example.org was removed/);
   await poll();
-  await users.addDomain(ours, shared.asActor('cli'));
+  await users.addDomain(ours, base.asActor('cli'));
   assert.equal(countQueued(), 0);
   assert.equal(await readChannelProblems(), '');
   await poll();
@@ -148,7 +153,7 @@ it('the channel is marked as failing from when its mail domain is removed until 
 });
 
 it('the alert file is saved again when the severity of an alert changes, but not when only a figure does', async (t) => {
-  const { parts } = await gatewayWith(t);
+  const { parts } = await createGateway(t);
   const monitor = createAlertMonitor({ ...parts, incidents: NO_INCIDENTS });
   const updateAndReadFile = async (alert: Alert): Promise<string> => {
     await monitor.update([alert]);

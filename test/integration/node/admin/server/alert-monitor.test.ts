@@ -43,11 +43,11 @@ const webhook = createServer(async (request, response) => {
   const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
   const isSigned =
     signature === `v1,${createHmac('sha256', SECRET).update(`${id}.${time}.${body}`).digest('base64')}`;
-  const { alarms } = JSON.parse(body) as { alarms: AlertMessage[] };
+  const { alarms: alerts } = JSON.parse(body) as { alarms: AlertMessage[] };
   // Behaves like a receiver that knows alert events but not incidents.
-  if (alarms.some(({ event }) => event === 'incident')) return void response.writeHead(400).end();
+  if (alerts.some(({ event }) => event === 'incident')) return void response.writeHead(400).end();
   if (webhookStatus === 200)
-    received.push(isSigned ? alarms.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
+    received.push(isSigned ? alerts.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
   response.writeHead(webhookStatus).end();
 });
 

@@ -38,8 +38,8 @@ it('links every alert to an existing page', () => {
 it("names a certificate's owner only to operators who may list certificates", async (t) => {
   const web = await runningWeb();
   t.after(() => web.dispose());
-  const ending = { count: 1, name: 'anna@example.org', endsAtMs: Date.now() };
-  overrideStatus(t, web, { ending, undecidedKeys: { count: 1, address: 'bob@partner.example' } });
+  const expiring = { count: 1, name: 'anna@example.org', endsAtMs: Date.now() };
+  overrideStatus(t, web, { ending: expiring, undecidedKeys: { count: 1, address: 'bob@partner.example' } });
   for (const role of ['ca-operator', 'network-operator'] as const) {
     await web.addOperator(role, [role]);
     const client = webClient(web.url);

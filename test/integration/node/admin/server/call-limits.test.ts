@@ -26,7 +26,7 @@ async function listDistinctStatuses(
 }
 
 describe('the rate limit', () => {
-  it('refuses an operator’s costly calls until Retry-After has passed, but not cheap calls or those of others', async (t) => {
+  it('rejects an operator’s costly calls until Retry-After has passed, but not cheap calls or those of others', async (t) => {
     const { web } = await startLimitedServer(t);
     const anna = webClient(web.url);
     const ben = webClient(web.url);
@@ -57,10 +57,10 @@ describe('the rate limit', () => {
         headers: { authorization: `Bearer ${token}`, 'idempotency-key': randomUUID() },
       });
     assert.deepEqual(await listDistinctStatuses(COSTLY_CALLS, () => search(one)), [200]);
-    const refused = await search(one);
-    const { code } = (await refused.json()) as { code: string };
-    assert.equal(refused.status, 429);
-    assert.equal(refused.headers.get('retry-after'), '2');
+    const rejected = await search(one);
+    const { code } = (await rejected.json()) as { code: string };
+    assert.equal(rejected.status, 429);
+    assert.equal(rejected.headers.get('retry-after'), '2');
     assert.equal(code, 'rate-limited');
     assert.equal((await search(await newToken('two'))).status, 200);
     for (let n = 0; n <= COSTLY_CALLS; n++) await assert.doesNotReject(local.query('mails.list', {}));

@@ -59,20 +59,20 @@ describe('uploaded server certificate files', () => {
   });
 });
 
-describe('a machine', () => {
-  let shared: RealParts;
+describe('a host', () => {
+  let gateway: RealParts;
   before(async () => {
-    shared = await realParts();
+    gateway = await realParts();
   });
-  after(() => shared.stop());
+  after(() => gateway.stop());
 
   it('can be stopped while the log is read-only, and the action is recorded later, once', async () => {
-    const { parts } = shared;
+    const { parts } = gateway;
     const append = () => Promise.reject(Object.assign(new Error('no majority'), { code: 'no-quorum' }));
     await runHostAction(
       { ...parts, ledger: { ...parts.ledger, append } },
       { act: 'run-level', level: 'stopped' },
-      shared.asActor('sam', 'wrong rule'),
+      gateway.asActor('sam', 'wrong rule'),
     );
     assert.equal(readRunLevel(parts.layout)?.level, 'stopped');
     const alertCodes = async (): Promise<string[]> =>
@@ -89,7 +89,7 @@ describe('a machine', () => {
 
   it('refuses to restart a process that runs as a separate service, and names the command', async () => {
     await assert.rejects(
-      runHostAction(shared.parts, { act: 'restart', process: 'send' }, shared.asActor('sam')),
+      runHostAction(gateway.parts, { act: 'restart', process: 'send' }, gateway.asActor('sam')),
       /"sealgate run send"/,
     );
   });
@@ -97,8 +97,8 @@ describe('a machine', () => {
   it('can be inspected and drained from another gateway, which reports refusals and timeouts and passes route passwords on', async () => {
     const members = ['a', 'b', 'gone'].map((name) => ({ node: `id-${name}`, name, role: 'voter' }));
     // Two services on one log; `peer` only relays their calls.
-    const gateway = (node: string): ReturnType<typeof systemService> => {
-      const layout = dataLayout(join(shared.parts.layout.root, node));
+    const createService = (node: string): ReturnType<typeof systemService> => {
+      const layout = dataLayout(join(gateway.parts.layout.root, node));
       mkdirSync(layout.cluster, { recursive: true });
       writeFileSync(layout.clusterFile, '');
       const cluster = { view: async () => ({ self: `id-${node}`, members }) as unknown as ClusterView };
@@ -107,26 +107,26 @@ describe('a machine', () => {
           ? JSON.stringify(await createPeerRequestDispatcher(b.peerHandlers)(JSON.parse(request)))
           : null;
       const parts = {
-        ...shared.parts,
+        ...gateway.parts,
         layout,
-        settings: { ...shared.parts.settings, node, data: layout.root },
+        settings: { ...gateway.parts.settings, node, data: layout.root },
         cluster,
         peerProxy: { adminRequest },
       };
       return systemService(parts, { status: async () => healthy });
     };
-    const a = gateway('a');
-    const b = gateway('b');
+    const a = createService('a');
+    const b = createService('b');
     const drain = { act: 'run-level', level: 'draining' } as const;
-    await a.runAction('b', drain, shared.asActor('sam'));
+    await a.runAction('b', drain, gateway.asActor('sam'));
     const levels = (await a.machines()).map(({ state }) => state && (state.runLevel?.level ?? 'running'));
     assert.deepEqual(levels, ['running', 'draining', null]);
-    assert.equal((await shared.parts.ledger.readStream(machineStream('b')))[0]?.actor, 'operator/sam');
+    assert.equal((await gateway.parts.ledger.readStream(machineStream('b')))[0]?.actor, 'operator/sam');
     await assert.rejects(
-      a.runAction('b', { act: 'restart', process: 'send' }, shared.asActor('sam')),
+      a.runAction('b', { act: 'restart', process: 'send' }, gateway.asActor('sam')),
       /sealgate run send/,
     );
-    await assert.rejects(a.runAction('gone', drain, shared.asActor('sam')), /did not respond/);
+    await assert.rejects(a.runAction('gone', drain, gateway.asActor('sam')), /did not respond/);
 
     const route = {
       domain: '*',
@@ -136,10 +136,10 @@ describe('a machine', () => {
       user: 'gateway',
     } as const;
     const { domain, ...target } = route;
-    assert.deepEqual(await a.setRoutePassword({ ...target, password: 'secret' }, shared.asActor('sam')), {
+    assert.deepEqual(await a.setRoutePassword({ ...target, password: 'secret' }, gateway.asActor('sam')), {
       missingOn: ['gone'],
     });
-    const data = join(shared.parts.layout.root, 'b');
+    const data = join(gateway.parts.layout.root, 'b');
     assert.equal(readFileSync(storedPasswordFile(data, route), 'utf8'), 'secret');
     for (const change of [
       { host: 'other.example' },
@@ -152,8 +152,8 @@ describe('a machine', () => {
 
   it('reverts to its configured log level automatically', async (t) => {
     const log = pino({ level: 'warn' }, { write() {} });
-    writeLogLevel(shared.parts.layout, { level: 'debug', untilMs: Date.now() + DAY_MS });
-    followLogLevel({ layout: shared.parts.layout, log });
+    writeLogLevel(gateway.parts.layout, { level: 'debug', untilMs: Date.now() + DAY_MS });
+    followLogLevel({ layout: gateway.parts.layout, log });
     assert.equal(log.level, 'debug');
     t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 2 * DAY_MS });
     await until(
@@ -164,7 +164,7 @@ describe('a machine', () => {
   });
 
   it('refuses to remove an address on which it accepts mail', async () => {
-    const { parts } = shared;
+    const { parts } = gateway;
     const link = { name: 'lan0', dhcp: false, addresses: ['192.0.2.10/24'], routes: [] };
     const daemon = {
       state: async () => ({ interfaces: [{ ...link, given: [] }] }),
@@ -179,7 +179,7 @@ describe('a machine', () => {
     );
     const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
     await assert.rejects(
-      network.beginTrial({ change, seconds: 60 }, shared.asActor('nina')),
+      network.beginTrial({ change, seconds: 60 }, gateway.asActor('nina')),
       /receive\.listeners\.0\.address refers to 192\.0\.2\.10/,
     );
   });

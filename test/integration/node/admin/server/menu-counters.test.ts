@@ -7,7 +7,7 @@ import { PASSWORD, runningWeb } from '#test/support/node/admin/server/running-we
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
 
-async function countersFor(t: TestContext, role: Role, queue: object): Promise<MenuCounters> {
+async function readCounters(t: TestContext, role: Role, queue: object): Promise<MenuCounters> {
   const web = await runningWeb();
   t.after(() => web.dispose());
   Object.assign(web.services.queue, queue);
@@ -29,7 +29,7 @@ const QUEUE = {
 };
 
 it('counts what needs attention, and says if a gateway is missing from a count', async (t) => {
-  assert.deepEqual(await countersFor(t, 'administrator', QUEUE), {
+  assert.deepEqual(await readCounters(t, 'administrator', QUEUE), {
     quarantined: { count: 3, isPartial: false },
     queued: { count: 7, isPartial: true },
     approvals: { count: 1, isPartial: false },
@@ -41,7 +41,7 @@ it('counts what needs attention, and says if a gateway is missing from a count',
 
 it('counts only the lists that the role may see', async (t) => {
   const listVisibleCounters = async (role: Role): Promise<string[]> =>
-    Object.entries(await countersFor(t, role, QUEUE)).flatMap(([name, counter]) => (counter ? [name] : []));
+    Object.entries(await readCounters(t, role, QUEUE)).flatMap(([name, counter]) => (counter ? [name] : []));
   assert.deepEqual(await listVisibleCounters('network-operator'), [
     'quarantined',
     'queued',
@@ -53,7 +53,7 @@ it('counts only the lists that the role may see', async (t) => {
 
 it('reports a count that failed as unknown, and keeps the others', async (t) => {
   const listQuarantinedEverywhere = () => Promise.reject(new Error('no disk'));
-  const { quarantined, queued } = await countersFor(t, 'administrator', {
+  const { quarantined, queued } = await readCounters(t, 'administrator', {
     ...QUEUE,
     listQuarantinedEverywhere,
   });

@@ -87,12 +87,12 @@ describe('with offline operation enabled', () => {
   for (const isNoticed of [true, false]) {
     it(`each code works on one side of a partition that is ${isNoticed ? '' : 'not yet '}noticed`, async () => {
       await servers.cut({ isNoticed });
-      const own = nextCodeFor('a');
-      assert.equal(await signIn('a', own), 'signed-in');
-      assert.equal(await signIn('b', own), 'next-code');
-      const other = nextCodeFor('b');
-      assert.equal(await signIn('a', other), 'next-code');
-      assert.equal(await signIn('b', other), 'signed-in');
+      const codeForA = nextCodeFor('a');
+      assert.equal(await signIn('a', codeForA), 'signed-in');
+      assert.equal(await signIn('b', codeForA), 'next-code');
+      const codeForB = nextCodeFor('b');
+      assert.equal(await signIn('a', codeForB), 'next-code');
+      assert.equal(await signIn('b', codeForB), 'signed-in');
     });
   }
 

@@ -39,9 +39,11 @@ describe('permissions', () => {
 
   it('cover the changes that each of the five built-in operator roles can make', () => {
     for (const role of ROLES.filter((name) => name.endsWith('-operator'))) {
-      const own = PERMISSIONS.filter((permission) => permission.role === role).map(({ name }) => name);
+      const rolePermissions = PERMISSIONS.filter((permission) => permission.role === role).map(
+        ({ name }) => name,
+      );
       assert.deepEqual(
-        filterChanges(listAllowedProcedures(own)),
+        filterChanges(listAllowedProcedures(rolePermissions)),
         filterChanges(ACCESS_RULES.allowedProcedures({ roles: [role], organisation: null })),
         role,
       );
@@ -49,12 +51,12 @@ describe('permissions', () => {
   });
 
   it('allow none of the changes reserved for administrators, even when all are combined', () => {
-    const all = filterChanges(listAllowedProcedures(PERMISSIONS.map(({ name }) => name)));
+    const allowedChanges = filterChanges(listAllowedProcedures(PERMISSIONS.map(({ name }) => name)));
     const reserved = procedureNames(
       (procedure) => procedure.access === 'operators' || allowedRoles(procedure).length === 0,
     );
     assert.deepEqual(
-      all.filter((name) => reserved.includes(name)),
+      allowedChanges.filter((name) => reserved.includes(name)),
       [],
     );
   });
@@ -74,8 +76,8 @@ describe('a custom role', () => {
     const setOwnRoles = (ownRoles: string[]) =>
       operators.setRoles({ id: 'hanna', roles: [], ownRoles }, asActor());
     const filterAllowed = async (...names: string[]) => {
-      const all = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);
-      return names.filter((name) => all.has(name));
+      const allowed = ACCESS_RULES.allowedProcedures((await operators.findAccount('hanna'))!);
+      return names.filter((name) => allowed.has(name));
     };
     await gateway.addOperator('hanna', 'auditor');
     await assert.rejects(setOwnRoles(['desk']), /Unknown role desk/);

@@ -34,11 +34,13 @@ describe('the access table', () => {
 
   it('allows each change to at most one role besides the administrator', () => {
     // A role can approve only its own actions.
-    const own = names.filter((n) => !/^(session|approvals)\./.test(n));
+    const roleBoundNames = names.filter((n) => !/^(session|approvals)\./.test(n));
     // These serve both users' keys and CAs (role-split.test.ts).
-    const shared =
+    const servesTwoRoles =
       /^(?:certificates\.(?:look|import|setTrust|revoke|assign|unassign)|imports\.\w+|authorities\.requestForPerson)$/;
-    for (const name of own.filter((n) => getProcedure(n)._def.meta!.isMutation && !shared.test(n))) {
+    for (const name of roleBoundNames.filter(
+      (n) => getProcedure(n)._def.meta!.isMutation && !servesTwoRoles.test(n),
+    )) {
       const allowedRoles = ROLES.filter((role) => mayCall(name, [role]));
       assert.ok(allowedRoles.includes('administrator'), name);
       assert.ok(allowedRoles.length <= 2, `${name}: ${allowedRoles}`);
@@ -142,8 +144,8 @@ describe('the running admin API', () => {
     const carl = webClient(web.url);
     await carl.signIn('carl', PASSWORD);
     const id = await addPetrasCertificate(web);
-    const refused = await carl.mutate('certificates.setTrust', { id, trust: 'distrusted', reason: '' });
-    assert.equal(refused.status, 400, 'a reason is needed');
+    const withoutReason = await carl.mutate('certificates.setTrust', { id, trust: 'distrusted', reason: '' });
+    assert.equal(withoutReason.status, 400, 'a reason is needed');
     const response = await carl.mutate('certificates.setTrust', {
       id,
       trust: 'distrusted',
@@ -229,8 +231,8 @@ describe('the running admin API', () => {
       '      - actions: [{ do: hold }]',
     ].join('\n');
     const { data } = await admin.mutate('policy.checkSource', { source });
-    const { book, problems } = data as { book: null; problems: { line: number; path: string }[] };
-    assert.equal(book, null);
+    const { book: ruleSet, problems } = data as { book: null; problems: { line: number; path: string }[] };
+    assert.equal(ruleSet, null);
     assert.equal(problems[0]?.line, 4);
     const broken = await admin.mutate('policy.checkSource', { source: 'rules: [\n' });
     assert.ok((broken.data as { problems: unknown[] }).problems.length > 0);

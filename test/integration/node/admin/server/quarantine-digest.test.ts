@@ -65,9 +65,9 @@ describe('the daily quarantine digest', () => {
   after(() => gateway?.stop());
 
   it('cannot be sent to an external address', async () => {
-    const strangers = { ...settings, to: ['eve@partner.example'] };
+    const toExternalAddress = { ...settings, to: ['eve@partner.example'] };
     await assert.rejects(
-      createDigestService(gateway.parts).setDigest(strangers, gateway.asActor('cli')),
+      createDigestService(gateway.parts).setDigest(toExternalAddress, gateway.asActor('cli')),
       /mail domains/,
     );
   });

@@ -143,7 +143,7 @@ describe('the preview of a quarantined message', () => {
     assert.deepEqual(scopesAllowing(procedure), ['queue.preview']);
   });
 
-  it('is off until it is turned on, and recorded only if the message can be opened', async (t) => {
+  it('is off until it is turned on, and recorded only if the message can be decrypted', async (t) => {
     const { service, asActor, holdId, damagedId, readRecordedEvents, parts } = await startTwoGateways(t);
     await assert.rejects(service.show({ holdId }, asActor('anna')), /turned off/);
     await recordSetting(parts, previewSetting, true, asActor('admin'));

@@ -108,20 +108,20 @@ const summariseReport = ({ rows }: MonthlyReport): string[] =>
     .sort();
 
 async function setUp(t: TestContext) {
-  const shared = await realParts();
-  const { layout, log, models, nowMs } = shared.parts;
+  const base = await realParts();
+  const { layout, log, models, nowMs } = base.parts;
   const key = importBoxPrivateKey(newBoxKey().privateKey);
   for (const folder of [dirname(layout.queuePublicKey), layout.queueReady])
     mkdirSync(folder, { recursive: true });
   writeFileSync(layout.queuePublicKey, exportRawPublicKey(key));
-  async function gateway(name: string) {
-    const own = dataLayout(join(layout.root, name));
-    mkdirSync(own.trace, { recursive: true });
+  async function createGateway(name: string) {
+    const gatewayLayout = dataLayout(join(layout.root, name));
+    mkdirSync(gatewayLayout.trace, { recursive: true });
     const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
     const open = (isDemo = false) =>
-      openReportTally(own, log, { isInternal, getTimeZone: () => ZONE, isDemo });
+      openReportTally(gatewayLayout, log, { isInternal, getTimeZone: () => ZONE, isDemo });
     let tally = await open();
-    const file = (journal: string): string => join(own.trace, `${journal}.jsonl`);
+    const file = (journal: string): string => join(gatewayLayout.trace, `${journal}.jsonl`);
     return {
       file,
       write: (journal: string, ...records: object[]) =>
@@ -145,13 +145,13 @@ async function setUp(t: TestContext) {
       close: () => tally.close(),
     };
   }
-  const first = await gateway('first');
-  const second = await gateway('second');
-  t.after(() => Promise.all([first.close(), second.close()]).then(shared.stop));
+  const first = await createGateway('first');
+  const second = await createGateway('second');
+  t.after(() => Promise.all([first.close(), second.close()]).then(base.stop));
   const peer = { isUp: true };
   const deps: EmailDeps = {
-    ...shared.parts,
-    settings: { ...shared.parts.settings, timeZone: ZONE },
+    ...base.parts,
+    settings: { ...base.parts.settings, timeZone: ZONE },
     localReports: {
       month: (query) => first.reports().month(query),
       steps: (query) => first.reports().steps(query),
@@ -172,14 +172,14 @@ async function setUp(t: TestContext) {
   };
   const service = reportsService(deps);
   return {
-    shared,
+    base,
     deps,
     service,
     first,
     second,
     peer,
     report: (month = MONTH) => service.monthly({ month, by: 'external' }),
-    advanceTo: (atMs: number) => shared.advance(atMs - nowMs()),
+    advanceTo: (atMs: number) => base.advance(atMs - nowMs()),
     /** Takes the emails out of the queue. */
     takeEmails: () =>
       Promise.all(
@@ -483,34 +483,28 @@ it('reports gaps for the time before an upgraded gateway began to count, and for
 });
 
 it('shows and sends each organisation only its own mail', async (t) => {
-  const { shared, first, service, takeEmails, advanceTo } = await setUp(t);
-  await usersService(shared.parts).addDomain({ domain: 'clinic.example' }, shared.asActor('cli'));
-  const organisations = createOrganisationsService(shared.parts);
-  await organisations.add({ name: 'clinic' }, shared.asActor('cli'));
-  await organisations.assignDomain(
-    { domain: 'clinic.example', organisation: 'clinic' },
-    shared.asActor('cli'),
-  );
+  const { base, first, service, takeEmails, advanceTo } = await setUp(t);
+  await usersService(base.parts).addDomain({ domain: 'clinic.example' }, base.asActor('cli'));
+  const organisations = createOrganisationsService(base.parts);
+  await organisations.add({ name: 'clinic' }, base.asActor('cli'));
+  await organisations.assignDomain({ domain: 'clinic.example', organisation: 'clinic' }, base.asActor('cli'));
   first.deliver(
     decidedRecord('m1', [recipientRecord('x@secret.example', 'pdf')]),
     decidedRecord('m2', [recipientRecord('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
   );
   const web = await runningWeb();
   await web.dispose(); // Only the reports are called.
-  const all = { ...web.services, reports: service };
-  const { reports } = scopedServices(all, shared.parts, async () => [])('clinic').services;
+  const services = { ...web.services, reports: service };
+  const { reports } = scopedServices(services, base.parts, async () => [])('clinic').services;
   assert.deepEqual(summariseReport(await reports.monthly({ month: MONTH, by: 'internal' })), [
     'outgoing clinic.example pdf 1',
   ]);
   await assert.rejects(reports.monthly({ by: 'external', organisation: 'first' }), /no organisation/);
-  await assert.rejects(service.send({}, shared.asActor('cli')), /no recipients/);
-  await assert.rejects(
-    service.setRecipients({ to: ['eve@a.example'] }, shared.asActor('cli')),
-    /mail domains/,
-  );
-  await service.setRecipients({ to: ['it@clinic.example'] }, shared.asActor('cli'));
+  await assert.rejects(service.send({}, base.asActor('cli')), /no recipients/);
+  await assert.rejects(service.setRecipients({ to: ['eve@a.example'] }, base.asActor('cli')), /mail domains/);
+  await service.setRecipients({ to: ['it@clinic.example'] }, base.asActor('cli'));
   advanceTo(END_MS);
-  assert.deepEqual(await service.send({}, shared.asActor('cli')), {
+  assert.deepEqual(await service.send({}, base.asActor('cli')), {
     month: MONTH,
     to: ['it@clinic.example'],
   });
@@ -522,22 +516,22 @@ it('shows and sends each organisation only its own mail', async (t) => {
 });
 
 it('emails each month once, late if need be, and waits a while for a missing gateway', async (t) => {
-  const { shared, deps, first, peer, service, takeEmails, advanceTo } = await setUp(t);
+  const { base, deps, first, peer, service, takeEmails, advanceTo } = await setUp(t);
   first.deliver(decidedRecord('m1', [recipientRecord('x@a.example', 'clear')]));
   /** Each run is a newly started leader, and a gateway that does not lead. */
   async function runMonthlyJob() {
-    await Promise.all([true, false].map((leads) => createMonthlyReportJob(deps, async () => leads)()));
+    await Promise.all([true, false].map((isLeader) => createMonthlyReportJob(deps, async () => isLeader)()));
     return takeEmails();
   }
   advanceTo(START_MS + DAY_MS);
   assert.deepEqual(await runMonthlyJob(), [], 'off by default');
-  await service.setRecipients({ to: ['it@example.org'] }, shared.asActor('cli'));
+  await service.setRecipients({ to: ['it@example.org'] }, base.asActor('cli'));
   assert.deepEqual(await runMonthlyJob(), [], 'the month is not over');
   advanceTo(END_MS + HOUR_MS);
   peer.isUp = false;
   assert.deepEqual(await runMonthlyJob(), [], 'a gateway is missing');
   advanceTo(END_MS + 40 * DAY_MS);
-  await service.setRecipients({ to: ['boss@example.org'] }, shared.asActor('cli'));
+  await service.setRecipients({ to: ['boss@example.org'] }, base.asActor('cli'));
   const [email, ...rest] = await runMonthlyJob();
   assert.deepEqual(rest, []);
   assert.match(email!.text, /To: <?boss@example\.org/);

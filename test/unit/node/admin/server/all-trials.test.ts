@@ -71,8 +71,8 @@ it('counts a message once if two gateways have its record', () => {
 });
 
 it('reports when there are no messages at all', () => {
-  const { mails, sinceMs, groups } = mergeDraftResults([], 10);
-  assert.equal(mails, 0);
+  const { mails: messageCount, sinceMs, groups } = mergeDraftResults([], 10);
+  assert.equal(messageCount, 0);
   assert.equal(sinceMs, null);
   assert.deepEqual(groups, []);
 });

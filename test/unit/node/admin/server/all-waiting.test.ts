@@ -33,13 +33,13 @@ const buildMessage = (n: number) => ({
   to: `to@d${n}.example`,
 });
 
-/** A gateway whose queue and quarantine hold whatever is currently in `mails`. */
-function createLocalLists(mails: number[]): LocalQueue {
+/** A gateway whose queue and quarantine hold whatever is currently in `messageNumbers`. */
+function createLocalLists(messageNumbers: number[]): LocalQueue {
   const layout = dataLayout(mkdtempSync(join(root, 'gateway-')));
   mkdirSync(layout.queueState, { recursive: true });
-  const states = mails.map(buildMessage).map(({ atMs, to, ...mail }) => ({
-    ...mail,
-    queueId: mail.spoolId,
+  const states = messageNumbers.map(buildMessage).map(({ atMs, to, ...message }) => ({
+    ...message,
+    queueId: message.spoolId,
     queuedAtMs: atMs,
     held: false,
     lastAnswer: '451 later',
@@ -47,9 +47,9 @@ function createLocalLists(mails: number[]): LocalQueue {
   }));
   writeFileSync(journalPath(layout), states.map((state) => `${JSON.stringify(state)}\n`).join(''));
   const listQuarantined = (): QuarantineRow[] =>
-    mails.map(buildMessage).map(({ atMs, to, ...mail }) => ({
-      ...mail,
-      holdId: mail.spoolId,
+    messageNumbers.map(buildMessage).map(({ atMs, to, ...message }) => ({
+      ...message,
+      holdId: message.spoolId,
       heldAtMs: atMs,
       recipients: [to],
       sizeBytes: 1,
@@ -67,23 +67,23 @@ function createLocalLists(mails: number[]): LocalQueue {
 type Responder = (query: string) => Promise<string | null>;
 
 const currentGateway =
-  (own: LocalQueue): Responder =>
+  (localQueue: LocalQueue): Responder =>
   async (text) =>
-    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text)));
+    JSON.stringify(await createPeerRequestDispatcher(queueHandlers(localQueue))(JSON.parse(text)));
 
 /** An earlier version rejects unknown parameters, and its responses have no `next`. */
 const olderGateway =
-  (own: LocalQueue): Responder =>
+  (localQueue: LocalQueue): Responder =>
   async (text) => {
     const { question: query } = JSON.parse(text);
     if ('order' in query || 'after' in query || query.limit > 500) return null;
-    const response = await createPeerRequestDispatcher(queueHandlers(own))(JSON.parse(text));
+    const response = await createPeerRequestDispatcher(queueHandlers(localQueue))(JSON.parse(text));
     return JSON.stringify(response, (name, value) =>
       /^(next|hasMoreDomains)$/.test(name) ? undefined : value,
     );
   };
 
-function createClusterLists(own: LocalQueue, other: Responder) {
+function createClusterLists(localQueue: LocalQueue, other: Responder) {
   const gateways: OtherGateways = {
     self: () => ({ node: 'one', name: 'gw-1' }),
     isStandalone: false,
@@ -91,10 +91,10 @@ function createClusterLists(own: LocalQueue, other: Responder) {
     queryAll: async (query) => [{ node: 'two', name: 'gw-2', response: await query('two') }],
     close: () => {},
   };
-  const all = createClusterQueue(own, gateways, (_, query) => other(query));
+  const queue = createClusterQueue(localQueue, gateways, (_, query) => other(query));
   return {
-    held: (query: object) => all.listQuarantinedEverywhere(quarantineQuerySchema.parse(query)),
-    queued: (query: object) => all.listQueuedEverywhere(queuedQuerySchema.parse(query)),
+    listQuarantined: (query: object) => queue.listQuarantinedEverywhere(quarantineQuerySchema.parse(query)),
+    listQueued: (query: object) => queue.listQueuedEverywhere(queuedQuerySchema.parse(query)),
   };
 }
 
@@ -112,26 +112,29 @@ async function listAllPages(list: Lists[keyof Lists], query: object): Promise<st
 }
 
 describe('the waiting messages of all gateways', () => {
-  const all = upTo(60);
-  const few = all.filter((n) => n % 5 === 0);
-  const many = all.filter((n) => n % 5 !== 0);
-  const bySender = all.toSorted((a, b) => (a % 4) - (b % 4)).map(getId);
+  const messageNumbers = upTo(60);
+  const few = messageNumbers.filter((n) => n % 5 === 0);
+  const many = messageNumbers.filter((n) => n % 5 !== 0);
+  const bySender = messageNumbers.toSorted((a, b) => (a % 4) - (b % 4)).map(getId);
 
   for (const [version, createResponder] of Object.entries({
     'the same': currentGateway,
     'an earlier': olderGateway,
   })) {
     it(`are listed page by page, each once, in the requested order, if the other gateway runs ${version} version`, async () => {
-      const { held: listQuarantine, queued: listQueued } = createClusterLists(
+      const { listQuarantined, listQueued } = createClusterLists(
         createLocalLists(few),
         createResponder(createLocalLists(many)),
       );
       for (const [list, time] of [
-        [listQuarantine, 'heldAtMs'],
+        [listQuarantined, 'heldAtMs'],
         [listQueued, 'queuedAtMs'],
       ] as const) {
-        assert.deepEqual(await listAllPages(list, { limit: 7 }), all.map(getId));
-        assert.deepEqual(await listAllPages(list, { limit: 7, order: `-${time}` }), all.map(getId).reverse());
+        assert.deepEqual(await listAllPages(list, { limit: 7 }), messageNumbers.map(getId));
+        assert.deepEqual(
+          await listAllPages(list, { limit: 7, order: `-${time}` }),
+          messageNumbers.map(getId).reverse(),
+        );
         assert.deepEqual(await listAllPages(list, { limit: 7, order: 'sender' }), bySender);
         assert.deepEqual(await listAllPages(list, { limit: 7, order: '-sender' }), bySender.toReversed());
         assert.deepEqual(await listAllPages(list, { limit: 7, sender: 'b@' }), bySender.slice(15, 30));
@@ -145,26 +148,26 @@ describe('the waiting messages of all gateways', () => {
   }
 
   it('are paged to the end if only the other gateway has any', async () => {
-    const { held: listQuarantine } = createClusterLists(
+    const { listQuarantined } = createClusterLists(
       createLocalLists([]),
-      currentGateway(createLocalLists(all)),
+      currentGateway(createLocalLists(messageNumbers)),
     );
-    assert.deepEqual(await listAllPages(listQuarantine, { limit: 20 }), all.map(getId));
+    assert.deepEqual(await listAllPages(listQuarantined, { limit: 20 }), messageNumbers.map(getId));
   });
 
   it('are not skipped if messages from the previous page have left in the meantime', async () => {
-    const mails = upTo(9);
-    const { held: listQuarantine } = createClusterLists(
+    const remaining = upTo(9);
+    const { listQuarantined } = createClusterLists(
       createLocalLists([]),
-      currentGateway(createLocalLists(mails)),
+      currentGateway(createLocalLists(remaining)),
     );
-    const { next } = await listQuarantine({ limit: 4 });
-    mails.splice(0, 4);
-    assert.equal((await listQuarantine({ limit: 4, after: next })).rows[0]?.spoolId, getId(4));
+    const { next } = await listQuarantined({ limit: 4 });
+    remaining.splice(0, 4);
+    assert.equal((await listQuarantined({ limit: 4, after: next })).rows[0]?.spoolId, getId(4));
   });
 
   it('name a gateway that does not respond, and an older one that has more than it can list', async () => {
-    const { queued: listQueued } = createClusterLists(
+    const { listQueued } = createClusterLists(
       createLocalLists([700]),
       olderGateway(createLocalLists(upTo(600))),
     );
@@ -173,14 +176,15 @@ describe('the waiting messages of all gateways', () => {
     assert.equal(total, 601);
     assert.equal(next, null);
     assert.deepEqual(partial, ['gw-2']);
-    assert.deepEqual((await createClusterLists(createLocalLists([1]), async () => null).held({})).silent, [
-      'gw-2',
-    ]);
+    assert.deepEqual(
+      (await createClusterLists(createLocalLists([1]), async () => null).listQuarantined({})).silent,
+      ['gw-2'],
+    );
   });
 
   it('report when the list of domains is incomplete', async () => {
     const readDomains = async (count: number) => {
-      const { queued: listQueued } = createClusterLists(
+      const { listQueued } = createClusterLists(
         createLocalLists([5000]),
         currentGateway(createLocalLists(upTo(count - 1))),
       );

@@ -19,7 +19,7 @@ type Availability = 'up' | 'down' | 'unknown';
 /** Takes members such as `voter up, witness down`. The first is this gateway. */
 function deriveCondition(
   members: string,
-  overrides: { obstacle?: WriteBlocker; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
+  overrides: { writeBlocker?: WriteBlocker; shadow?: 'require' | 'prefer' | 'off'; refusing?: boolean } = {},
 ): string {
   const alive: Record<Availability, boolean | null> = { up: true, down: false, unknown: null };
   return clusterCondition({
@@ -28,7 +28,7 @@ function deriveCondition(
       const [role, availability] = text.split(' ') as [GatewayRole, Availability];
       return { node: String(index), role, alive: alive[availability] };
     }),
-    writeBlocker: overrides.obstacle ?? null,
+    writeBlocker: overrides.writeBlocker ?? null,
     shadow: overrides.shadow ?? 'prefer',
     refusing: overrides.refusing ?? false,
   });
@@ -65,27 +65,33 @@ describe('the condition of a cluster', () => {
   });
 
   it('distinguishes a pair without a witness from a lost majority', () => {
-    const obstacle = 'no-quorum';
-    assert.equal(deriveCondition('standby up, voter unknown', { obstacle }), 'pair-apart');
-    assert.equal(deriveCondition('voter up, standby unknown', { obstacle }), 'no-majority');
-    assert.equal(deriveCondition('voter up, voter unknown, witness unknown', { obstacle }), 'no-majority');
+    const writeBlocker = 'no-quorum';
+    assert.equal(deriveCondition('standby up, voter unknown', { writeBlocker }), 'pair-apart');
+    assert.equal(deriveCondition('voter up, standby unknown', { writeBlocker }), 'no-majority');
+    assert.equal(
+      deriveCondition('voter up, voter unknown, witness unknown', { writeBlocker }),
+      'no-majority',
+    );
   });
 
   it('reports that no mail is accepted if a second copy is required and no gateway responds', () => {
-    const facts = { obstacle: 'no-quorum', shadow: 'require' } as const;
+    const facts = { writeBlocker: 'no-quorum', shadow: 'require' } as const;
     const members = 'voter up, voter unknown, voter unknown';
     assert.equal(deriveCondition(members, { ...facts, refusing: true }), 'cut-off');
     assert.equal(deriveCondition(members, facts), 'no-majority');
   });
 
-  it('is "superseded" if the gateway is fenced and refuses mail, and "changes-stopped" for other write blockers', () => {
+  it('is "superseded" if the gateway is fenced and rejects mail, and "changes-stopped" for other write blockers', () => {
     assert.equal(
-      deriveCondition('voter up, voter unknown', { obstacle: 'fenced', refusing: true }),
+      deriveCondition('voter up, voter unknown', { writeBlocker: 'fenced', refusing: true }),
       'superseded',
     );
-    assert.equal(deriveCondition('voter up, voter unknown', { obstacle: 'fenced' }), 'changes-stopped');
-    assert.equal(deriveCondition('voter up, voter up', { obstacle: 'disk' }), 'changes-stopped');
-    assert.equal(deriveCondition('voter up, voter up', { obstacle: 'quorum-altered' }), 'changes-stopped');
+    assert.equal(deriveCondition('voter up, voter unknown', { writeBlocker: 'fenced' }), 'changes-stopped');
+    assert.equal(deriveCondition('voter up, voter up', { writeBlocker: 'disk' }), 'changes-stopped');
+    assert.equal(
+      deriveCondition('voter up, voter up', { writeBlocker: 'quorum-altered' }),
+      'changes-stopped',
+    );
   });
 });
 
@@ -154,8 +160,8 @@ describe('health in a cluster', () => {
   });
 
   it('has a text of its own for messages that wait for a virus scan', () => {
-    const line = { facts: 0, waits: [{ reason: `${SCAN_PENDING}: no scanner is configured`, mails: 2 }] };
-    const [alert] = statusAlerts({ ...getStatus(pairWithWitness), line }, Date.now());
+    const pipeline = { facts: 0, waits: [{ reason: `${SCAN_PENDING}: no scanner is configured`, mails: 2 }] };
+    const [alert] = statusAlerts({ ...getStatus(pairWithWitness), line: pipeline }, Date.now());
     assert.match(
       alert?.sentence ?? '',
       /^2 messages are waiting for a virus scan\. .*no scanner is configured\.$/,
@@ -163,8 +169,8 @@ describe('health in a cluster', () => {
   });
 
   it('reports what is waiting in the pipeline, by reason', () => {
-    const line = { facts: 2, waits: [{ reason: 'no quorum', mails: 3 }] };
-    const alerts = statusAlerts({ ...getStatus(pairWithWitness), line }, Date.now());
+    const pipeline = { facts: 2, waits: [{ reason: 'no quorum', mails: 3 }] };
+    const alerts = statusAlerts({ ...getStatus(pairWithWitness), line: pipeline }, Date.now());
     assert.deepEqual(
       alerts.map(({ code, facts }) => ({ code, count: facts.count })),
       [

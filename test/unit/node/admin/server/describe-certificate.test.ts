@@ -14,15 +14,19 @@ import {
 const deps = { models: new ReadModels() } as unknown as ServiceDeps;
 const preview = (shape: CertificateShape) =>
   previewCertificate(deps, makeCertificate(shape).certificate, NOW);
-const mail = ['bob@partner.example'];
+const addresses = ['bob@partner.example'];
 
 it('treats a self-signed certificate whose key may not sign certificates as a personal one', () => {
-  const { what, note } = preview({ ca: true, usage: ['digitalSignature', 'keyEncipherment'], mail });
+  const { what, note } = preview({
+    ca: true,
+    usage: ['digitalSignature', 'keyEncipherment'],
+    mail: addresses,
+  });
   assert.deepEqual({ what, note }, { what: 'certificate', note: '' });
 });
 
 it('warns that mail is not encrypted to a CA certificate that names an email address', () => {
-  const { what, note } = preview({ ca: true, mail }); // As `openssl req -x509` generates it.
+  const { what, note } = preview({ ca: true, mail: addresses }); // As `openssl req -x509` generates it.
   assert.equal(what, 'authority');
   assert.match(note, /not used for encryption/);
   assert.match(previewCertificate(deps, root().certificate, NOW).note, /until you trust it/);

@@ -30,8 +30,16 @@ async function readSubject({
   issuer = ISSUER,
 }) {
   const now = Math.floor(Date.now() / 1000);
-  const all = { iss: ISSUER, aud: 'sealgate', sub: 'u-1', nonce: 'n', iat: now, exp: now + 3600, ...claims };
-  const signed = [{ alg: 'ES256', ...header }, all]
+  const payload = {
+    iss: ISSUER,
+    aud: 'sealgate',
+    sub: 'u-1',
+    nonce: 'n',
+    iat: now,
+    exp: now + 3600,
+    ...claims,
+  };
+  const signed = [{ alg: 'ES256', ...header }, payload]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.');
   const responses: Record<string, object> = {

@@ -116,8 +116,8 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
         if (!isUp) continue;
         for (const job of tracker.jobs) await job.run(signal);
         const due = environment.isChannelUp ? tracker.listDue('team') : [];
-        sent.push(...due.map(({ key, alarm }) => `${alarm.severity} ${key}`));
-        sentences.push(...due.map(({ alarm }) => alarm.sentence));
+        sent.push(...due.map(({ key, alarm: alert }) => `${alert.severity} ${key}`));
+        sentences.push(...due.map(({ alarm: alert }) => alert.sentence));
         await tracker.markSent(due, 'team');
       }
     }

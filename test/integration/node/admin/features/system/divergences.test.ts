@@ -72,32 +72,32 @@ let firstDivergedPosition: bigint;
 /** The fingerprints, passwords and spool IDs that the setup has created, by name. */
 const created: Record<string, string> = {};
 
-function toSide(stage: RealParts) {
+function toSide(gateway: RealParts) {
   const deps = {
-    ...stage.parts,
+    ...gateway.parts,
     queryGateways: async () => [],
     eraseLocally: async () => {},
     cluster: { view: async () => ({ mode: 'single' }) },
     gateways: { queryAll: async () => [] },
   } as unknown as Parameters<typeof divergencesService>[0];
-  const { ledger, models, ca } = stage.parts;
+  const { ledger, models, ca } = gateway.parts;
   const pdfKeys = createPdfKeysClient(deps.layout);
-  const asActor = () => stage.asActor('cli');
-  const person = (address: string) => ({ address, name: '', language: 'en' }) as const;
+  const asActor = () => gateway.asActor('cli');
+  const userDetails = (address: string) => ({ address, name: '', language: 'en' }) as const;
   return {
-    stage,
+    gateway,
     deps,
     models,
     pdfKeys,
     asActor,
     /** Returns the fingerprint of the encryption certificate. */
     async createSmimeKeys(address: string): Promise<string> {
-      await ca.enrol(person(address), asActor());
+      await ca.enrol(userDetails(address), asActor());
       await awaitReadModels(deps);
       return models.users.findEnrolled(address)!.smime!.encryption.certificate;
     },
     async createOpenPgpKey(address: string): Promise<string> {
-      await provisionOpenPgpKey(deps, person(address), asActor());
+      await provisionOpenPgpKey(deps, userDetails(address), asActor());
       await awaitReadModels(deps);
       return models.users.findEnrolled(address)!.openPgp!.fingerprint;
     },
@@ -121,7 +121,7 @@ function toSide(stage: RealParts) {
       (await ledger.read(1n, 10_000))
         .map(({ stream, payload }) => `${stream} ${Buffer.from(payload)}`)
         .join('\n'),
-    stop: () => Promise.resolve(pdfKeys.close()).then(stage.stop),
+    stop: () => Promise.resolve(pdfKeys.close()).then(gateway.stop),
   };
 }
 
@@ -140,7 +140,7 @@ async function rejoin(): Promise<void> {
     events,
     at: nowMs(),
   } as const;
-  const meta = current.stage.asActor('cli', `kept in /moved/since/${FORMER_FOLDER}/ledger`);
+  const meta = current.gateway.asActor('cli', `kept in /moved/since/${FORMER_FOLDER}/ledger`);
   await ledger.append([toNewEvent(clusterDecider, CLUSTER_STREAM, found, meta, 0)], 'any');
   const log = {
     async *read(position: bigint) {
@@ -230,8 +230,8 @@ async function assertDecryptsOpenPgp(address: string, keyId: string): Promise<vo
 
 before(async () => {
   old = toSide(await realParts());
-  await old.stage.addOperator('root', 'administrator');
-  await old.stage.addOperator('leaver', 'auditor');
+  await old.gateway.addOperator('root', 'administrator');
+  await old.gateway.addOperator('leaver', 'auditor');
   for (const name of ['revoked-there', 'revoked-here']) created[name] = await old.createSmimeKeys(user(name));
   for (const name of ['renewed', 'compromised']) created[name] = await old.createOpenPgpKey(user(name));
   await old.createPdfPassword(client('erased-there'));
@@ -255,7 +255,7 @@ before(async () => {
   await old.deps.ca.revoke(created['revoked-here']!, 'superseded', old.asActor());
   created.successor = await old.createSmimeKeys(user('revoked-here'));
   for (const name of ['both', 'erased-here']) created[name] = await old.createSmimeKeys(user(name));
-  await old.stage.parts.ca.createIssuingCa('people', old.asActor());
+  await old.gateway.parts.ca.createIssuingCa('people', old.asActor());
   created.domain = await old.createSmimeKeys(domainKeysAddress('example.org'));
   created.openPgp = await old.createOpenPgpKey(user('new'));
   for (const name of ['only-there', 'both', 'erased-later'])
@@ -266,7 +266,7 @@ before(async () => {
   await resetPassword(old.deps, client('reset'), { ...POLICY, isShort: true }, reset, old.asActor());
   await old.createPdfPassword(client('unknown-here'));
   for (const name of ['erased-there', 'unknown-here']) await old.erase(client(name));
-  await old.stage.addOperator('intruder', 'administrator');
+  await old.gateway.addOperator('intruder', 'administrator');
   await createOperatorsService(old.deps).setEnabled({ id: 'leaver', enabled: false }, old.asActor());
 
   created.currentBoth = await current.createSmimeKeys(user('both'));
@@ -330,7 +330,7 @@ const listRequests = () => current.models.approvals.listOpen(current.deps.nowMs(
 describe('the merge', () => {
   it('needs every approval that its changes would need', async () => {
     await requireApprovals(['all']);
-    const request = () => service.merge({ id }, current.stage.asActor('root'));
+    const request = () => service.merge({ id }, current.gateway.asActor('root'));
     await assert.rejects(request(), { code: 'needs-consent' });
     const [last, ...others] = listRequests().map(({ details }) => details);
     assert.deepEqual([last!, ...others].map(({ act }) => act).sort(), [
@@ -353,7 +353,7 @@ describe('the merge', () => {
   it('reports the secrets that it cannot decrypt, and merges them when it is repeated with the old keys', async () => {
     const keys = join(current.deps.layout.root, FORMER_FOLDER, 'keys');
     renameSync(keys, `${keys}.away`);
-    const failed = await service.merge({ id }, current.stage.asActor('root'));
+    const failed = await service.merge({ id }, current.gateway.asActor('root'));
     assert.equal(listRequests().length, 1, 'the approvals were used');
     await requireApprovals([]);
     assert.ok(getCount(failed.pending, 'private-key') > 0);
@@ -380,8 +380,8 @@ describe('the merge', () => {
     const mails = [{ spoolId: created.delivered, parts: { decided, sent } }];
     const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
     const queue = createLocalQueue({ ...current.deps, quarantine: {}, journal: { write() {} }, traces });
-    const followUp = watchOfflineConflicts({ ...current.deps, queue, traces });
-    await followUp.job.run(new AbortController().signal);
+    const conflictWatcher = watchOfflineConflicts({ ...current.deps, queue, traces });
+    await conflictWatcher.job.run(new AbortController().signal);
     const waiting = queue.listQuarantined().map(({ holdId }) => holdId);
     const isWaiting = (name: string): boolean => waiting.includes(getHoldId(name));
     assert.equal(isWaiting('deleted'), false);
@@ -390,7 +390,7 @@ describe('the merge', () => {
     assert.equal(isBeingReleased(current.deps.layout, getHoldId('bounced')), true);
     assert.equal(isBeingReleased(current.deps.layout, getHoldId('released')), false);
     assert.deepEqual(
-      followUp.alerts().map(({ code, facts }) => ({ code, gateway: facts.gateway, ids: facts.ids })),
+      conflictWatcher.alerts().map(({ code, facts }) => ({ code, gateway: facts.gateway, ids: facts.ids })),
       [{ code: 'removed-but-delivered', gateway: id, ids: created.delivered }],
     );
   });

@@ -64,9 +64,9 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
     ['operator/olga'],
   );
   const cluster = { view: async () => ({ members: [] }) } as never;
-  const authorities = await authoritiesService({ ...parts, cluster, queryGateways: async () => [] }).list();
+  const cas = await authoritiesService({ ...parts, cluster, queryGateways: async () => [] }).list();
   assert.deepEqual(
-    authorities.map(({ name, revoked }) => ({ hasNewName: name.startsWith('Acme Mail CA'), revoked })),
+    cas.map(({ name, revoked }) => ({ hasNewName: name.startsWith('Acme Mail CA'), revoked })),
     Array(3).fill({ hasNewName: true, revoked: false }),
   );
   const request = { search: '', page: 0, pageRows: 50, technology: null };

@@ -17,7 +17,7 @@ import {
 import { type UserSearch, usersService } from '#node/admin/features/users/users/users-service.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
-const ALL = { search: '', page: 0, pageRows: 50, state: null };
+const UNFILTERED = { search: '', page: 0, pageRows: 50, state: null };
 let gateway: RealParts;
 
 async function importStaff(csv: string): Promise<void> {
@@ -55,10 +55,10 @@ after(() => gateway?.stop());
 
 describe('the table of users', () => {
   const searchAddresses = async (request: Partial<UserSearch>, users = usersService(gateway.parts).search) =>
-    (await users({ ...ALL, ...request })).rows.map(({ address }) => address);
+    (await users({ ...UNFILTERED, ...request })).rows.map(({ address }) => address);
 
-  it('has one row for each person in our domains, and none for aliases or domain keys', async () => {
-    const { rows } = await usersService(gateway.parts).search(ALL);
+  it('has one row for each user in our domains, and none for aliases or domain keys', async () => {
+    const { rows } = await usersService(gateway.parts).search(UNFILTERED);
     assert.deepEqual(
       rows.map(({ address, state, department, keys }) => ({ address, state, department, keys })),
       [
@@ -93,7 +93,7 @@ describe('the table of users', () => {
       createOrganisationScope(gateway.parts.models, 'town'),
     );
     assert.deepEqual(await searchAddresses({}, town.search), ['tom@town.example']);
-    assert.equal((await town.search({ ...ALL, search: 'radio' })).total, 0);
+    assert.equal((await town.search({ ...UNFILTERED, search: 'radio' })).total, 0);
     await assert.rejects(town.get({ address: 'anna@example.org' }), { code: 'unknown' });
     assert.equal((await town.locate({ name: 'anna@example.org' }))?.isOurs, false);
     assert.equal((await town.locate({ name: 'Town.example' }))?.isOurs, true);
@@ -103,11 +103,11 @@ describe('the table of users', () => {
 
 it('lists external users only from the sources that the caller may read', async () => {
   const { list } = externalUsersService(gateway.parts);
-  assert.deepEqual((await list({ ...ALL, having: null, sources: EXTERNAL_SOURCES })).rows, [
+  assert.deepEqual((await list({ ...UNFILTERED, having: null, sources: EXTERNAL_SOURCES })).rows, [
     { address: 'lea@liberty.example', smime: 0, openpgp: 1, pdf: 0, webmail: null },
   ]);
-  assert.equal((await list({ ...ALL, having: null, sources: ['pdf', 'webmail'] })).total, 0);
-  assert.equal((await list({ ...ALL, having: 'smime', sources: EXTERNAL_SOURCES })).total, 0);
+  assert.equal((await list({ ...UNFILTERED, having: null, sources: ['pdf', 'webmail'] })).total, 0);
+  assert.equal((await list({ ...UNFILTERED, having: 'smime', sources: EXTERNAL_SOURCES })).total, 0);
 });
 
 it('finds the keys of exactly one address or domain, including assigned ones', async () => {
@@ -129,7 +129,7 @@ it("shows a name from a list's name column, or from its first and last name", as
   const csv = 'Email,Name,Last name,First name\na@example.org,Anna de Vries,,\nb@example.org,,McRae,Ben\n';
   const file = { bytes: Buffer.from(csv), list: '', isPartial: false, encoding: null, columns: [] };
   await directoryService(parts as never).import({ ...file, confirmed: true }, asActor('cli'));
-  const { rows } = await usersService(parts).search(ALL);
+  const { rows } = await usersService(parts).search(UNFILTERED);
   assert.deepEqual(
     rows.map(({ name }) => name),
     ['Anna de Vries', 'Ben McRae'],

@@ -54,7 +54,7 @@ let slapd: Slapd;
 const hsm = softHsm();
 const backupFolder = mkdtempSync(join(tmpdir(), 'sealgate-backups-'));
 /** What the gateway has generated. */
-const ids = { certificate: '', key: '', held: '', demoMessage: '' };
+const ids = { certificate: '', key: '', quarantined: '', demoMessage: '' };
 
 before(async () => {
   const settings = { tryOut: true, hsm: hsm.makeToken('gateway').settings };
@@ -87,7 +87,7 @@ async function seed(): Promise<void> {
   await addPdfPassword(web);
   await addWebmailAccount(web, pair.recipient);
   await publishRules(web, HOLD_FOR_OTTO);
-  ids.held = (await addHeldMessage(web)).holdId;
+  ids.quarantined = (await addHeldMessage(web)).holdId;
   slapd.add(userLdif('Anna', address, []));
   const key = await identityToRecipient(await generateX25519Identity());
   const calls = {
@@ -142,7 +142,7 @@ const calls = (): Readonly<Record<string, object>> => ({
   'mailbox.send': { from: address, to: [address] },
   'mailbox.get': { id: ids.demoMessage },
   'pdf.pair': pair,
-  'queue.actOnHeld': { act: 'release', holdIds: [ids.held], reason },
+  'queue.actOnHeld': { act: 'release', holdIds: [ids.quarantined], reason },
 
   'cluster.keyLoss': { members: ['gateway-2'] },
   'residentKeys.accept': { select: ['all'], decision: 'single', reason },

@@ -143,20 +143,20 @@ describe('a token', () => {
     for (const name of ['town', 'port'])
       await createOrganisationsService(serverA.deps).add({ name }, asActor('anna'));
     await serverA.addOperator('tom', ['administrator']);
-    const ofTown = await createToken(['all'], 'tom', 'town');
-    const ofAll = await createToken(['all'], 'tom');
-    assert.equal(await callForOutcome(ofTown.token, 'operators/list'), '403 out-of-scope');
+    const scopedToTown = await createToken(['all'], 'tom', 'town');
+    const unscoped = await createToken(['all'], 'tom');
+    assert.equal(await callForOutcome(scopedToTown.token, 'operators/list'), '403 out-of-scope');
     assert.deepEqual(
-      (await call(ofTown.token, 'tokens/list')).body.map(({ id }: { id: string }) => id),
-      [ofTown.id],
+      (await call(scopedToTown.token, 'tokens/list')).body.map(({ id }: { id: string }) => id),
+      [scopedToTown.id],
     );
     assert.equal(
-      await callForOutcome(ofTown.token, 'tokens/revoke', { id: ofAll.id, reason: 'not mine' }),
+      await callForOutcome(scopedToTown.token, 'tokens/revoke', { id: unscoped.id, reason: 'not mine' }),
       '404 unknown',
     );
     await createOperatorsService(serverA.deps).setScope({ id: 'tom', organisation: 'port' }, asActor('anna'));
-    assert.equal(await callForOutcome(ofAll.token, 'operators/list'), '403 out-of-scope');
-    assert.equal(await callForOutcome(ofTown.token, 'people/list'), '401 no-token');
+    assert.equal(await callForOutcome(unscoped.token, 'operators/list'), '403 out-of-scope');
+    assert.equal(await callForOutcome(scopedToTown.token, 'people/list'), '401 no-token');
   });
 
   it('can read the metrics remotely if its scope allows it', async () => {
@@ -189,8 +189,8 @@ describe('a token', () => {
       permittedActions: ['export-private-key'],
     } as const;
     await assert.rejects(approvals.decide(approval, asActor('anna')), /your own request/);
-    const ofOtto = { ...asActor('otto'), actor: 'token/x of operator/otto' };
-    await assert.rejects(approvals.decide(approval, ofOtto), /identify yourself/);
+    const ottosToken = { ...asActor('otto'), actor: 'token/x of operator/otto' };
+    await assert.rejects(approvals.decide(approval, ottosToken), /identify yourself/);
     await approvals.decide(approval, asActor('otto'));
     assert.equal((await exportPrivateKey()).outcome, 'done');
     assert.equal(

@@ -22,7 +22,7 @@ const ANNA = 'anna@example.org';
 const SETTINGS = settingsSchema.parse({});
 const SEALED = { subject: 'import/k', ciphertext: 'AA' } as KeyDetails['secret'];
 
-const residentOn = (...nodes: string[]) =>
+const inHsmOf = (...nodes: string[]) =>
   Object.fromEntries(nodes.map((node) => [node, 'pkcs11:token=shared']));
 
 /** By default a signing key of Anna's that only gateway `a` has. */
@@ -35,7 +35,7 @@ const keyEvent = (keyId: string, change: Partial<KeyDetails> = {}, at = 1): Test
     usage: 'sign',
     owner: { kind: 'person', address: ANNA },
     publicKey: 'MAA',
-    resident: residentOn('a'),
+    resident: inHsmOf('a'),
     ...change,
     at,
   },
@@ -50,7 +50,7 @@ const risksAcceptedEvent = (change: Partial<AcceptedKeyRisks>): TestEvent => ({
   event: { type: 'AcceptedKeyRisksSet', kinds: [], keyIds: [], lostKeyIds: [], ...change, at: 3 },
 });
 
-function caEvents(authorityId: string, notAfter: number, resident = residentOn('a')): TestEvent[] {
+function caEvents(authorityId: string, notAfter: number, resident = inHsmOf('a')): TestEvent[] {
   const certificate = { der: 'MAA', sha256: authorityId, subject: '', crlUrl: '', notAfter };
   return [
     keyEvent(authorityId, { usage: 'authority', owner: { kind: 'authority', id: authorityId }, resident }),
@@ -71,8 +71,8 @@ function caEvents(authorityId: string, notAfter: number, resident = residentOn('
 
 /** Gateways by node ID, with the time of their admission. */
 function assessKeys(events: readonly TestEvent[], members: Record<string, number> = { a: 1, b: 1 }) {
-  const authority = { series: 1, certificate: 'Z3c' };
-  const authorities = { gateway: authority, peer: authority, client: authority };
+  const ca = { series: 1, certificate: 'Z3c' };
+  const authorities = { gateway: ca, peer: ca, client: ca };
   const details = { publicKey: '', nodeKey: '', site: '', peerAddress: '', etcdClient: '', etcdPeer: '' };
   const cluster: TestEvent[] = [
     {
@@ -89,27 +89,27 @@ function assessKeys(events: readonly TestEvent[], members: Record<string, number
   const models = new ReadModels();
   for (const event of recordEvents(...cluster)) models.applyProvisional(event);
   for (const event of events) models.applyProvisional(recordEvents(event)[0]!);
-  const judged = judgeKeys(models, models.gateways.members, NOW);
-  const status = { ...healthy, hsmKeys: summarizeRisks(judged) };
+  const assessment = judgeKeys(models, models.gateways.members, NOW);
+  const status = { ...healthy, hsmKeys: summarizeRisks(assessment) };
   const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] } as never, { worksOffline: true });
   return {
-    judged,
+    assessment,
     status,
-    states: Object.fromEntries(judged.keys.map((item) => [item.key.facts.keyId, item.availability])),
+    states: Object.fromEntries(assessment.keys.map((item) => [item.key.facts.keyId, item.availability])),
     alerts: statusAlerts(status, NOW),
     // The sample status has no cluster.
     obstacles: obstacles
       .filter(({ code }) => code !== 'unhealthy')
       .map(({ code, params }) => params.alert ?? code),
     plan: (decision: AcceptanceRequest['decision'], ...select: string[]) =>
-      planAcceptance(models, judged, { decision, select }),
+      planAcceptance(models, assessment, { decision, select }),
   };
 }
 
 describe('the availability of an HSM key', () => {
   it('raises no alert if two gateways share the token, or if there is only one gateway', () => {
     for (const { alerts, obstacles } of [
-      assessKeys([keyEvent('k', { resident: residentOn('a', 'b') })]),
+      assessKeys([keyEvent('k', { resident: inHsmOf('a', 'b') })]),
       assessKeys([keyEvent('k')], { a: 1 }),
     ]) {
       assert.deepEqual(alerts, []);
@@ -119,8 +119,8 @@ describe('the availability of an HSM key', () => {
 
   it('counts only current members', () => {
     const events = [
-      keyEvent('single', { resident: residentOn('a', 'removed') }),
-      keyEvent('lost', { resident: residentOn('removed') }),
+      keyEvent('single', { resident: inHsmOf('a', 'removed') }),
+      keyEvent('lost', { resident: inHsmOf('removed') }),
     ];
     assert.deepEqual(assessKeys(events).states, { single: 'single', lost: 'lost' });
     assert.deepEqual(assessKeys(events, { a: 1 }).states, { single: 'available', lost: 'lost' });
@@ -374,13 +374,13 @@ describe('the acceptance of a risk', () => {
 });
 
 it('names the keys that only the leaving gateways have, even accepted and new ones', () => {
-  const { judged } = assessKeys(
+  const { assessment } = assessKeys(
     [
       risksAcceptedEvent({ keyIds: ['accepted'] }),
       keyEvent('accepted'),
       keyEvent('new', {}, NOW),
       keyEvent('sealed', { secret: SEALED }),
-      keyEvent('twice', { resident: residentOn('a', 'b') }),
+      keyEvent('twice', { resident: inHsmOf('a', 'b') }),
       keyEvent('already-lost', { resident: {} }),
       keyEvent('unused'),
       retiredEvent('unused'),
@@ -388,7 +388,7 @@ it('names the keys that only the leaving gateways have, even accepted and new on
     { a: 1, b: 1, c: 1 },
   );
   const countLoss = (...leaving: string[]) => {
-    const { hasKeys, lost, sealed } = findKeyLoss(judged, leaving);
+    const { hasKeys, lost, sealed } = findKeyLoss(assessment, leaving);
     return { hasKeys, lost: lost.count, sealed: sealed.count };
   };
   assert.deepEqual(countLoss('gw-a'), { hasKeys: true, lost: 2, sealed: 1 });

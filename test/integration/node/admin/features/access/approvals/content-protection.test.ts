@@ -243,10 +243,10 @@ it('lets only the requester apply an approved change that may be specific to one
     services.guard.getApprovedCall(id, 'operator/otto', { asApprover: true });
   await assert.rejects(call('anna', 'people.addDomain', { domain }), /has to approve/);
   await approveNewest();
-  const mailFlow = (await listRequests())[0]!.id;
-  const local = [mailFlow, await requestAndApprove('change-system')];
-  const shared = await requestAndApprove('change-keys');
-  for (const id of local) assert.equal((await asApprover(id)).requester, 'operator/anna');
+  const mailFlowId = (await listRequests())[0]!.id;
+  const gatewaySpecificIds = [mailFlowId, await requestAndApprove('change-system')];
+  const clusterWideId = await requestAndApprove('change-keys');
+  for (const id of gatewaySpecificIds) assert.equal((await asApprover(id)).requester, 'operator/anna');
 
   const ca = { series: 1, certificate: 'Z3c' };
   const cluster = {
@@ -271,11 +271,11 @@ it('lets only the requester apply an approved change that may be specific to one
     { type: 'FormCluster', ...cluster },
     gateway.asActor('cli'),
   );
-  for (const id of local) {
+  for (const id of gatewaySpecificIds) {
     await assert.rejects(asApprover(id), /The requester must apply it/);
     assert.equal((await services.guard.getApprovedCall(id, 'operator/anna')).requester, 'operator/anna');
   }
-  assert.equal((await asApprover(shared)).requester, 'operator/anna');
-  await call('anna', 'approvals.carryOut', { id: mailFlow });
+  assert.equal((await asApprover(clusterWideId)).requester, 'operator/anna');
+  await call('anna', 'approvals.carryOut', { id: mailFlowId });
   assert.ok(gateway.parts.models.users.findDomain(`jo@${domain}`));
 });

@@ -156,21 +156,21 @@ describe('with four-eyes approval', () => {
       gateway.asActor('cli'),
     );
     const cluster = { createToken: async () => assert.fail('the token is made') };
-    const port = clusterService({ ...gateway.parts, cluster, peerProxy: {} } as never);
-    await assert.rejects(port.token({ role: 'voter' }, gateway.asActor('paul')), APPROVAL_NEEDED);
-    await assert.rejects(port.token({ role: 'witness' }, gateway.asActor('paul')), /the token is made/);
+    const service = clusterService({ ...gateway.parts, cluster, peerProxy: {} } as never);
+    await assert.rejects(service.token({ role: 'voter' }, gateway.asActor('paul')), APPROVAL_NEEDED);
+    await assert.rejects(service.token({ role: 'witness' }, gateway.asActor('paul')), /the token is made/);
     await approveNewest();
-    await assert.rejects(port.token({ role: 'voter' }, gateway.asActor('paul')), /the token is made/);
+    await assert.rejects(service.token({ role: 'voter' }, gateway.asActor('paul')), /the token is made/);
   });
 
   it('quarantined messages are released with one approval for exactly those messages, and bounced without one', async () => {
     const performed: string[] = [];
-    const acting: Pick<QueueService, 'act' | 'actOnMany'> = {
+    const fakeQueue: Pick<QueueService, 'act' | 'actOnMany'> = {
       act: async ({ action, id }) => void performed.push(`${action} ${id}`),
       actOnMany: async ({ action, ids }) =>
         ids.map((id) => ({ id, problem: performed.push(`${action} ${id}`) ? null : '' })),
     };
-    const queue = withReleaseApproval(acting as QueueService, gateway.parts);
+    const queue = withReleaseApproval(fakeQueue as QueueService, gateway.parts);
     const actOnMany = (action: 'release' | 'skip-rule', ...ids: string[]) =>
       queue.actOnMany({ location: 'quarantine', action, ids, text: '' }, gateway.asActor('paul'));
     await queue.act({ location: 'quarantine', action: 'bounce', id: 'c' }, gateway.asActor('paul'));

@@ -121,8 +121,8 @@ describe('an OpenPGP key that its owner also keeps elsewhere', () => {
     assert.equal((await importKey(exportSecretKeys())).outcome, 'imported');
     partnerGpg.mustRun(['--import'], await exportPublicKey(first.id ?? ''));
     assert.equal(listSubkeyStates(PAUL).length, 2);
-    const mail = partnerGpg.mustRun(['--encrypt', '--recipient', PAUL], 'x');
-    assert.equal(ownerGpg.mustRun(['--decrypt'], mail).toString(), 'x');
+    const encrypted = partnerGpg.mustRun(['--encrypt', '--recipient', PAUL], 'x');
+    assert.equal(ownerGpg.mustRun(['--decrypt'], encrypted).toString(), 'x');
   });
 
   it('can be renewed only where its primary private key is', async () => {

@@ -79,7 +79,7 @@ beforeEach(async () => {
 afterEach(() => gateway?.stop());
 
 function settings(provider: Provider, connection: object = {}, overrides: object = {}) {
-  const own =
+  const credentials =
     provider === 'entra'
       ? { tenant: TENANT, clientId: CLIENT_ID, secret: cloud.clientSecret }
       : { admin: ADMIN, secret: cloud.googleKey };
@@ -88,7 +88,7 @@ function settings(provider: Provider, connection: object = {}, overrides: object
     authority: cloud.trust,
     seats: {},
     ...overrides,
-    cloud: { provider, signInUrl: cloud.url, apiUrl: cloud.url, ...own, ...connection },
+    cloud: { provider, signInUrl: cloud.url, apiUrl: cloud.url, ...credentials, ...connection },
   });
 }
 const saveSettings = (...args: Parameters<typeof settings>) =>
@@ -273,7 +273,7 @@ for (const provider of ['entra', 'google'] as const)
   });
 
 describe('Entra ID', () => {
-  it('supplies the names of people, not of shared mailboxes, while a CA may certify them', async () => {
+  it('supplies the names of users, not of shared mailboxes, while a CA may certify them', async () => {
     cloud.users.push({ id: 'shared', mail: 'shared@example.org', isDisabled: true, mailbox: 'shared' });
     await connect('entra');
     const job = createDirectorySyncJob({ ...deps(), isLeader: async () => true });

@@ -125,9 +125,14 @@ async function deliverReply(
   address: string,
   sha256: string,
 ): Promise<Record<string, string>> {
-  const { mails } = await sending.send(encryptReply(subject, address, sha256), [address], bob, 'outside');
-  const texts = readByPython(mails.map(({ bytes }) => bytes)).map(({ texts }) => texts.join());
-  return Object.fromEntries(mails.map(({ to }, n) => [to, texts[n] ?? '']));
+  const { mails: messages } = await sending.send(
+    encryptReply(subject, address, sha256),
+    [address],
+    bob,
+    'outside',
+  );
+  const texts = readByPython(messages.map(({ bytes }) => bytes)).map(({ texts }) => texts.join());
+  return Object.fromEntries(messages.map(({ to }, n) => [to, texts[n] ?? '']));
 }
 
 it('an employee joins, sends encrypted mail, changes her name and leaves, and her successor reads later mail', async () => {
@@ -202,9 +207,14 @@ describe('mail client certificates in the directory', () => {
   const previewCertificates = async () => (await directories.preview({ name: 'Office' })).certificates;
   /** Null if there is no key to encrypt to. */
   async function sendAndReceive(address: string, from = bob): Promise<Buffer | null> {
-    const mail = `From: ${from}\nTo: ${address}\nSubject: plan\n\nthe secret plan\n`;
-    const { mails } = await sending.send(mail, [address], from, from === bob ? 'outside' : 'inside');
-    return mails.find(({ to }) => to === address)?.bytes ?? null;
+    const message = `From: ${from}\nTo: ${address}\nSubject: plan\n\nthe secret plan\n`;
+    const { mails: messages } = await sending.send(
+      message,
+      [address],
+      from,
+      from === bob ? 'outside' : 'inside',
+    );
+    return messages.find(({ to }) => to === address)?.bytes ?? null;
   }
   async function distrust(sha256: string): Promise<void> {
     const command = { type: 'DistrustCertificate', at: Date.now() } as const;
@@ -219,8 +229,8 @@ describe('mail client certificates in the directory', () => {
   }
   let mailClient: OpensslPartner;
   let clientCertificate: Buffer;
-  const decrypt = (mail: Buffer | null): string =>
-    mailClient.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail ?? '').toString();
+  const decrypt = (message: Buffer | null): string =>
+    mailClient.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], message ?? '').toString();
 
   before(async () => {
     mailClient = opensslPartner(paula);
@@ -291,9 +301,9 @@ describe('mail client certificates in the directory', () => {
       root(validity).certificate.der,
     ]);
     writeCertificates('quinn', [randomBytes(200)], 'userSMIMECertificate');
-    const { size, passedOver } = (await sync()).certificates!;
+    const { size, passedOver: skipped } = (await sync()).certificates!;
     assert.equal(size, 1);
-    assert.deepEqual(passedOver.first.map(({ why }) => why).toSorted(), [
+    assert.deepEqual(skipped.first.map(({ why }) => why).toSorted(), [
       'expired',
       'no-encryption',
       'other-address',
@@ -330,8 +340,8 @@ describe('mail client certificates in the directory', () => {
     await sending.publish({
       rules: [{ name: 'in', when: { always: true }, passes: [{ actions: [{ do: 'verify' }] }] }],
     });
-    const { mails } = await sending.send(signed.toString('latin1'), [omar], carl, 'outside');
-    assert.match(mails[0]!.bytes.toString(), /not-trusted/);
+    const { mails: messages } = await sending.send(signed.toString('latin1'), [omar], carl, 'outside');
+    assert.match(messages[0]!.bytes.toString(), /not-trusted/);
     await sending.publish(published!.book);
     await distrust(certificate.sha256);
     assert.equal(await sendAndReceive(rosa), null, 'the change by an operator takes effect at once');
@@ -406,7 +416,7 @@ describe('mail client certificates in the directory', () => {
     });
 
     it("are not used for a colleague whose address looks like their owner's with a tag", async () => {
-      const mark = {
+      const command = {
         type: 'SetSubaddressSeparator',
         target: 'example.org',
         mark: '-',
@@ -416,7 +426,7 @@ describe('mail client certificates in the directory', () => {
         sending.gateway.ports.ledger,
         keyAssignmentDecider,
         keyAssignmentStream('example.org'),
-        mark,
+        command,
         meta(),
       );
       const marie = 'paula-marie@example.org';

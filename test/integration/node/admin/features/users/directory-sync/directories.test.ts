@@ -151,9 +151,17 @@ describe('a company directory', () => {
       },
       gateway.asActor('uwe'),
     );
-    const beside = (await directories.preview({ name: 'Office' })).seats;
-    assert.equal(beside?.given.count, STAFF_COUNT, 'the groups are outside the search base for users');
-    assert.deepEqual(beside?.emptyGroups, ['Mial'], 'the groups are outside the search base for users');
+    const seatsOutsideBase = (await directories.preview({ name: 'Office' })).seats;
+    assert.equal(
+      seatsOutsideBase?.given.count,
+      STAFF_COUNT,
+      'the groups are outside the search base for users',
+    );
+    assert.deepEqual(
+      seatsOutsideBase?.emptyGroups,
+      ['Mial'],
+      'the groups are outside the search base for users',
+    );
     await directories.set({ settings: settings() }, gateway.asActor('uwe'));
     await poll();
     await assert.rejects(sync(), /not been synchronised before/);
@@ -295,8 +303,8 @@ describe('a company directory', () => {
 
   it('keeps users who share an address separate', async () => {
     for (const uid of ['p20', 'p21', 'p22']) {
-      const mails = ['info', uid].map((name) => `mail: ${name}@example.org`).join('\n');
-      slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${mails}\n`);
+      const addressLines = ['info', uid].map((name) => `mail: ${name}@example.org`).join('\n');
+      slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${addressLines}\n`);
     }
     const { renamed, retired } = (await sync()).seats!;
     assert.equal(renamed.count, 0);

@@ -240,8 +240,8 @@ describe('seats assigned by a group file', () => {
     );
   }
   async function rename(uid: string, ...names: readonly string[]): Promise<void> {
-    const mails = names.map((name) => `mail: ${name}@example.org\n`).join('');
-    slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${mails}`);
+    const addressLines = names.map((name) => `mail: ${name}@example.org\n`).join('');
+    slapd.modify(`dn: ${getDn(uid)}\nchangetype: modify\nreplace: mail\n${addressLines}`);
     const { seats } = await sync();
     assert.equal(seats?.renamed.count, 1);
     assert.equal(seats?.retired.count, 0);
@@ -268,11 +268,11 @@ describe('seats assigned by a group file', () => {
 });
 
 it('a small group with seats halts the synchronisation when it disappears, but not when its members leave', async () => {
-  const mail = `cn=Mail,${STAFF}`;
-  const renamed = `cn=Post,${STAFF}`;
-  slapd.add(group(mail, getDn('jo'), getDn('kim')));
+  const mailGroupDn = `cn=Mail,${STAFF}`;
+  const renamedDn = `cn=Post,${STAFF}`;
+  slapd.add(group(mailGroupDn, getDn('jo'), getDn('kim')));
   await connect({ seats: { groups: ['Mail', 'Never there'] } });
-  slapd.modify(`dn: ${mail}\nchangetype: modrdn\nnewrdn: cn=Post\ndeleteoldrdn: 1\n`);
+  slapd.modify(`dn: ${mailGroupDn}\nchangetype: modrdn\nnewrdn: cn=Post\ndeleteoldrdn: 1\n`);
   await assert.rejects(sync(), /too much: group Mail: 2 → 0\./);
   slapd.add(group(`cn=Mail,${GROUPS}`, `uid=stranger,${GROUPS}`));
   await assert.rejects(sync(), /group Mail: 2 → 0/, 'another group with the same name does not replace it');
@@ -280,8 +280,8 @@ it('a small group with seats halts the synchronisation when it disappears, but n
   slapd.modify(
     [
       `dn: cn=Mail,${GROUPS}\nchangetype: delete\n`,
-      `dn: ${renamed}\nchangetype: modrdn\nnewrdn: cn=Mail\ndeleteoldrdn: 1\n`,
-      `dn: ${mail}\nchangetype: modify\nreplace: member\nmember:\n`,
+      `dn: ${renamedDn}\nchangetype: modrdn\nnewrdn: cn=Mail\ndeleteoldrdn: 1\n`,
+      `dn: ${mailGroupDn}\nchangetype: modify\nreplace: member\nmember:\n`,
     ].join('\n'),
   );
   assert.equal((await sync()).seats?.retired.count, 2);

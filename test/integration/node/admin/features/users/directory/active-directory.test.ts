@@ -60,7 +60,7 @@ const group = (rdn: string, account: string, ...members: string[]): string =>
     ...members.map((name) => `member: ${name.startsWith('<') ? name : `CN=${name},${STAFF}`}`),
   );
 
-const addresses = (...all: string[]): string[] => all.map((address) => `proxyAddresses: ${address}`);
+const addresses = (...values: string[]): string[] => values.map((address) => `proxyAddresses: ${address}`);
 /** Another CA has issued a certificate to Alice. */
 const validity = { notBefore: Date.now() - DAY, notAfter: Date.now() + DAY };
 const OTHER_CA_CERTIFICATE = Buffer.from(
@@ -188,22 +188,22 @@ describe('an Active Directory domain', () => {
 
   it('yields all members of a group that is returned in ranges, including nested members', async () => {
     const limits = { timeoutMs: 20_000, bytesMax: 10_000_000, entriesMax: 1000 };
-    const { server, authority, user } = buildRequest();
+    const { server, authority: ca, user } = buildRequest();
     const common = {
       server,
-      trust: authority!,
+      trust: ca!,
       user: user!,
       base: AD_BASE,
       scope: 'sub',
       ...limits,
     } as const;
-    const all = await search({
+    const result = await search({
       ...common,
       filter: '(|(cn=All)(cn=Clinic))',
       attributes: ['member;range=0-99'],
     });
-    assert.ok(all.kind === 'ok', JSON.stringify(all));
-    const sizes = all.entries.map(({ attributes }) => new Set(attributes.member?.map(String)).size);
+    assert.ok(result.kind === 'ok', JSON.stringify(result));
+    const sizes = result.entries.map(({ attributes }) => new Set(attributes.member?.map(String)).size);
     assert.deepEqual(new Set(sizes), new Set([1, MEMBER_COUNT]));
     const below = '(memberOf:1.2.840.113556.1.4.1941:=CN=House,OU=Staff,DC=ad,DC=example)';
     const inside = await search({ ...common, filter: `(&(mail=zoe*)${below})`, attributes: ['mail'] });
@@ -216,15 +216,15 @@ describe('an Active Directory domain', () => {
   });
 
   it('explains why a bind is rejected', async () => {
-    const assertReadRefused = (overrides: Partial<ServerRequest>, message: RegExp): Promise<void> =>
+    const assertReadRejected = (overrides: Partial<ServerRequest>, message: RegExp): Promise<void> =>
       assert.rejects(directory.read(buildRequest(overrides)), { message });
-    await assertReadRefused({ server: samba.url }, /TLS: use ldaps/);
+    await assertReadRejected({ server: samba.url }, /TLS: use ldaps/);
     const bindAs = (name: string, secret: string) => ({
       user: { dn: `${name}@ad.example`, password: secret },
     });
-    await assertReadRefused(bindAs('administrator', 'wrong'), /wrong user or password/);
-    await assertReadRefused(bindAs('left', 'Passw0rd-left'), /this account is disabled/);
-    await assertReadRefused(bindAs('new', 'Passw0rd-new'), /has to change its password first/);
+    await assertReadRejected(bindAs('administrator', 'wrong'), /wrong user or password/);
+    await assertReadRejected(bindAs('left', 'Passw0rd-left'), /this account is disabled/);
+    await assertReadRejected(bindAs('new', 'Passw0rd-new'), /has to change its password first/);
   });
 });
 
@@ -298,8 +298,11 @@ describe("users' certificates in Active Directory", () => {
     assert.deepEqual((await directory.certificates(request())).added.first, [ALICE]);
     assert.deepEqual(await countPublishedCertificates(), { otherCa: 1, ours: 0 });
     const reader = { dn: 'reader@ad.example', password: 'Passw0rd-reader' };
-    const refused = await directory.writeCertificates(request({ user: reader }), gateway.asActor('uwe'));
-    assert.match(refused.refused.first.join(), /alice@example.org: this user has insufficient access rights/);
+    const asReader = await directory.writeCertificates(request({ user: reader }), gateway.asActor('uwe'));
+    assert.match(
+      asReader.refused.first.join(),
+      /alice@example.org: this user has insufficient access rights/,
+    );
     assert.deepEqual(counts(await directory.writeCertificates(request(), gateway.asActor('uwe'))), {
       added: 1,
       removed: 0,

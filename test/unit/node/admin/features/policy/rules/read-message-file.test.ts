@@ -32,7 +32,7 @@ describe('a message file', () => {
   it('is not taken for a bounce if it has no usable sender', async () => {
     for (const from of ['', 'From: Jo </O=EXCHANGE/OU=FIRST GROUP/CN=RECIPIENTS/CN=JO>\n']) {
       const bytes = Buffer.from(`${from}To: a@x.example\nSubject: draft\n\nx`);
-      const mail = {
+      const message = {
         bytes,
         sender: '',
         recipients: [],
@@ -41,7 +41,7 @@ describe('a message file', () => {
         tls: false,
       } as const;
       const request = {
-        mail,
+        mail: message,
         candidate: { owner: null, ruleSet: DEFAULT_RULE_SET },
         hostname: 'gw.example',
         atMs: 0,
@@ -65,7 +65,7 @@ describe('a message file', () => {
     assert.deepEqual(file.recipients, ['a@x.example']);
   });
 
-  for (const [name, file, text] of [
+  for (const [name, file, expectedReason] of [
     ['empty', '', /empty/],
     ['an Outlook file', Buffer.from('d0cf11e0a1b11ae10000', 'hex'), /Outlook.*\.eml/],
     ['a PDF', '%PDF-1.7\n%\n1 0 obj\n', /not a message file/],
@@ -74,9 +74,9 @@ describe('a message file', () => {
     ['a message with an oversized header', `From: a@x.example\n${'X-A: b\n'.repeat(60_000)}\n`, /too long/],
   ] as const) {
     it(`is rejected with the reason if it is ${name}`, () => {
-      const refused = readMessageFile(Buffer.from(file));
-      assert.ok('code' in refused);
-      assert.match(formatReason(refused), text);
+      const rejection = readMessageFile(Buffer.from(file));
+      assert.ok('code' in rejection);
+      assert.match(formatReason(rejection), expectedReason);
     });
   }
 });

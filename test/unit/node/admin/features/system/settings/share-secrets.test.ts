@@ -107,15 +107,15 @@ it('shares the newer of two passwords that an earlier version stored, whichever 
       { name: 'send.routes password (gw, relay.example:587)', missingOn: ['gw-2'] },
     ]);
     assert.equal(listDifferences(current, outdated).length, 1);
-    const all = [...(isNewerFirst ? [current, outdated] : [outdated, current]), replacement];
-    await settle(...all);
+    const gateways = [...(isNewerFirst ? [current, outdated] : [outdated, current]), replacement];
+    await settle(...gateways);
     assert.deepEqual(
-      all.map(({ password }) => password()),
+      gateways.map(({ password }) => password()),
       ['new', 'new', 'new'],
     );
-    assert.deepEqual(listDifferences(...all), []);
+    assert.deepEqual(listDifferences(...gateways), []);
     const { writes } = state;
-    await settle(...all);
+    await settle(...gateways);
     assert.equal(state.writes, writes);
   }
 });
@@ -200,12 +200,12 @@ it('shares a large bundle of CAs, and leaves none of it in the vault when it is 
 
 it('undoes an edit of the received CAs instead of sharing it', async () => {
   const { start } = createCluster();
-  const all = [start(CA_FILE, { 'ca.pem': CA }), start(''), start('')];
-  await settle(...all);
-  writeFileSync(all[1]!.layout.sendCas, rootCertificates[1]!);
-  await settle(...all);
-  assert.equal(all[1]!.readCas(), CA);
-  assert.equal(all[2]!.readCas(), CA);
+  const gateways = [start(CA_FILE, { 'ca.pem': CA }), start(''), start('')];
+  await settle(...gateways);
+  writeFileSync(gateways[1]!.layout.sendCas, rootCertificates[1]!);
+  await settle(...gateways);
+  assert.equal(gateways[1]!.readCas(), CA);
+  assert.equal(gateways[2]!.readCas(), CA);
 });
 
 it('records what it receives and from whom, without the password', async () => {
@@ -238,32 +238,32 @@ it('records what it receives and from whom, without the password', async () => {
 it('shares a password file only for the same server, and follows its changes', async () => {
   const { start } = createCluster();
   const withFile = `send: { routes: [{ ${RELAY}, passwordFile: secret }] }`;
-  const all = [start(withFile, { secret: 'first' }), start(ROUTE), start(withFile)];
+  const gateways = [start(withFile, { secret: 'first' }), start(ROUTE), start(withFile)];
   const others = [ROUTE.replace('relay', 'other'), ROUTE.replace('verified', 'none')].map((text) =>
     start(text),
   );
-  await settle(...all, ...others);
+  await settle(...gateways, ...others);
   assert.deepEqual(
-    [...all, ...others].map(({ password }) => password()),
+    [...gateways, ...others].map(({ password }) => password()),
     ['first', 'first', 'first', null, null],
   );
-  assert.deepEqual(listDifferences(...all), []);
-  assert.ok(!existsSync(all[0]!.layout.routePasswords), 'a gateway needs no copy of its own file');
-  writeFileSync(join(all[0]!.folder, 'secret'), 'second');
-  await settle(...all);
-  assert.equal(all[1]!.password(), 'second');
+  assert.deepEqual(listDifferences(...gateways), []);
+  assert.ok(!existsSync(gateways[0]!.layout.routePasswords), 'a gateway needs no copy of its own file');
+  writeFileSync(join(gateways[0]!.folder, 'secret'), 'second');
+  await settle(...gateways);
+  assert.equal(gateways[1]!.password(), 'second');
 });
 
 it("leaves a gateway's own password file in use, and reports that it differs", async () => {
   const { start } = createCluster();
   const withFile = `send: { routes: [{ ${RELAY}, passwordFile: secret }] }`;
-  const all = [start(withFile, { secret: 'one' }), start(withFile, { secret: 'two' })];
-  await settle(...all);
+  const gateways = [start(withFile, { secret: 'one' }), start(withFile, { secret: 'two' })];
+  await settle(...gateways);
   assert.deepEqual(
-    all.map(({ password }) => password()),
+    gateways.map(({ password }) => password()),
     ['one', 'two'],
   );
-  assert.equal(listDifferences(...all).length, 1);
+  assert.equal(listDifferences(...gateways).length, 1);
 });
 
 it("rejects an entry that was moved to another server's name", async () => {
@@ -335,16 +335,16 @@ it("lets a gateway from another cluster neither bring its CAs along nor replace 
 
 it('never lets an emptied file replace a password', async () => {
   const { start } = createCluster();
-  const withFile = start(`send: { routes: [{ ${RELAY}, passwordFile: secret }] }`, { secret: 'sesame' });
-  const all = [withFile, start(ROUTE), start(ROUTE)];
-  await settle(...all);
+  const owner = start(`send: { routes: [{ ${RELAY}, passwordFile: secret }] }`, { secret: 'sesame' });
+  const gateways = [owner, start(ROUTE), start(ROUTE)];
+  await settle(...gateways);
   for (const blank of ['', '\n', '\ufeff\r\n']) {
-    writeFileSync(join(withFile.folder, 'secret'), blank);
-    all[1]!.enterPassword(blank);
-    await settle(...all);
-    assert.equal(all[1]!.password(), 'sesame');
-    assert.equal(all[2]!.password(), 'sesame');
-    assert.deepEqual(listDifferences(...all), [
+    writeFileSync(join(owner.folder, 'secret'), blank);
+    gateways[1]!.enterPassword(blank);
+    await settle(...gateways);
+    assert.equal(gateways[1]!.password(), 'sesame');
+    assert.equal(gateways[2]!.password(), 'sesame');
+    assert.deepEqual(listDifferences(...gateways), [
       { name: 'send.routes password (gw, relay.example:587)', missingOn: ['gw-1'] },
     ]);
   }

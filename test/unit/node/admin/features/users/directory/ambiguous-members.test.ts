@@ -31,7 +31,7 @@ const buildList = (...users: DirectoryEntry[]) =>
     readRows(entriesToTable(users, 'people', [], emptyDirectory), [], emptyDirectory).entries,
   );
 
-function rowsIn(text: string): TableRow[] {
+function parseRows(text: string): TableRow[] {
   if (!isLdif(text)) return parseCsvRows(text);
   const titles: string[] = [];
   return [{ line: 0, cells: titles }, ...createLdifReader(titles, () => assert.fail())(text, true)];
@@ -41,13 +41,13 @@ function rowsIn(text: string): TableRow[] {
 function importGroups(users: DirectoryProjection, groups: DirectoryEntry[] | string) {
   const { entries, problems } =
     typeof groups === 'string'
-      ? readRows(rowsIn(groups), [], users)
+      ? readRows(parseRows(groups), [], users)
       : readRows(entriesToTable(groups, 'groups', [], users), [], users);
   const lists = withList(users, 'groups', entries);
   return {
     lists,
     problemText: problems.map(({ message }) => message).join('\n'),
-    groupsOf: (...uids: string[]) =>
+    listGroups: (...uids: string[]) =>
       uids.map((uid) => lists.getUserFacts([`${uid}@example.org`]).groups.join()),
   };
 }
@@ -70,7 +70,7 @@ describe('a name that a user has chosen', () => {
   ]) {
     it(`neither removes nor grants groups as ${JSON.stringify(name)}`, () => {
       const eve = userEntry('eve', { displayname: [name], cn: [name] });
-      assert.deepEqual(importGroups(buildList(userEntry('jo'), eve), groups).groupsOf('jo', 'eve'), [
+      assert.deepEqual(importGroups(buildList(userEntry('jo'), eve), groups).listGroups('jo', 'eve'), [
         'A,B',
         '',
       ]);
@@ -83,8 +83,8 @@ describe('a name that a user has chosen', () => {
       userEntry('ann', { memberof: ['cn=HR,o=x'] }),
       userEntry('eve', { cn: ['jo', 'HR'] }),
     );
-    const { groupsOf, problemText } = importGroups(users, 'Group,Member\nA,jo\nA,HR\n');
-    assert.deepEqual(groupsOf('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
+    const { listGroups, problemText } = importGroups(users, 'Group,Member\nA,jo\nA,HR\n');
+    assert.deepEqual(listGroups('jo', 'ann', 'eve'), ['A', 'A,HR', '']);
     assert.match(problemText, /^HR is both a group and a user/);
   });
 
@@ -94,31 +94,33 @@ describe('a name that a user has chosen', () => {
       userEntry('eve', { displayname: ['Jo Doe'] }),
       userEntry('ann', { cn: ['Ann Lee'] }),
     );
-    const { groupsOf, problemText } = importGroups(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
-    assert.deepEqual(groupsOf('jo', 'eve', 'ann'), ['', '', 'A']);
+    const { listGroups, problemText } = importGroups(users, 'Group,Member\nA,Jo Doe\nA,Ann Lee\n');
+    assert.deepEqual(listGroups('jo', 'eve', 'ann'), ['', '', 'A']);
     assert.match(problemText, /several users are named Jo Doe \(jo@example.org, eve@example.org\)/);
   });
 
   it('does not displace a user when it is the display name of a group', () => {
     const file = 'DN;cn;displayName;member\ncn=A,o=x;A;uid=jo,o=x;\ncn=B,o=x;B;;uid=jo,o=x\n';
-    assert.deepEqual(importGroups(buildList(userEntry('jo')), file).groupsOf('jo'), ['B']);
+    assert.deepEqual(importGroups(buildList(userEntry('jo')), file).listGroups('jo'), ['B']);
   });
 });
 
 describe('a member', () => {
   it('whose account name several users share means all of them, and is reported', () => {
-    const { groupsOf, problemText } = importGroups(
+    const { listGroups, problemText } = importGroups(
       buildList(userEntry('jo'), userEntry('jo2', { uid: ['jo'] })),
       [group('A', { memberuid: ['jo'] })],
     );
-    assert.deepEqual(groupsOf('jo', 'jo2'), ['A', 'A']);
+    assert.deepEqual(listGroups('jo', 'jo2'), ['A', 'A']);
     assert.match(problemText, /several users match uid=jo/);
   });
 
   it('is found in a list that preserves all names as written', () => {
     const jo = { name: 'jo@example.org', also: ['uid=jo,o=x', 'jo', 'jo doe'], attributes: {}, groups: [] };
     const file = 'Group;Member;memberUid\nA;uid=jo,o=x;\nB;Jo Doe;\nC;;jo\n';
-    assert.deepEqual(importGroups(withList(emptyDirectory, 'people', [jo]), file).groupsOf('jo'), ['A,B,C']);
+    assert.deepEqual(importGroups(withList(emptyDirectory, 'people', [jo]), file).listGroups('jo'), [
+      'A,B,C',
+    ]);
   });
 
   for (const dn of [
@@ -130,10 +132,10 @@ describe('a member', () => {
   ]) {
     it(`is found as ${dn}, which is not an address`, () => {
       const users = buildList(userEntry('jo', {}, dn), userEntry('ann', { uid: ['a@b'] }));
-      const { groupsOf, problemText, lists } = importGroups(users, [
+      const { listGroups, problemText, lists } = importGroups(users, [
         group('A', { memberuid: ['a@b'], member: [dn] }),
       ]);
-      assert.deepEqual(groupsOf('jo', 'ann'), ['A', 'A']);
+      assert.deepEqual(listGroups('jo', 'ann'), ['A', 'A']);
       assert.equal(problemText, '');
       assert.deepEqual([...new Set(lists.listAddresses('jo@example.org'))], ['jo@example.org']);
     });
@@ -150,40 +152,43 @@ describe('a member', () => {
 
   it("that merely has a group's name is not that group", () => {
     const admins = group('Admins', { member: ['cn=Board,ou=Services,o=x'] });
-    const { groupsOf, problemText } = importGroups(board, [
+    const { listGroups, problemText } = importGroups(board, [
       group('Board', { member: ['uid=jo,o=x'] }),
       admins,
     ]);
-    assert.deepEqual(groupsOf('jo'), ['Board']);
+    assert.deepEqual(listGroups('jo'), ['Board']);
     assert.match(problemText, /ou=Services,o=x; the group Board is a different entry/);
   });
 
   it('may be a group that is not imported, which is reported', () => {
-    const { groupsOf, problemText } = importGroups(board, [
+    const { listGroups, problemText } = importGroups(board, [
       group('All', { member: ['cn=Board,ou=Groups,o=x'] }),
     ]);
-    assert.deepEqual(groupsOf('jo'), ['All,Board']);
+    assert.deepEqual(listGroups('jo'), ['All,Board']);
     assert.match(problemText, /was matched to the group Board by name only/);
   });
 });
 
 describe('the address of a group', () => {
   const addresses = { mail: ['board@example.org'], proxyaddresses: ['smtp:chiefs@example.org', 'X500:/o=x'] };
-  const all = group('All', { member: ['cn=Board,ou=Groups,o=x'] });
+  const parentGroup = group('All', { member: ['cn=Board,ou=Groups,o=x'] });
 
   it('belongs to the group and its parents, from a server and from a file', () => {
-    const groups = [group('Board', { ...addresses, member: ['uid=jo,o=x'] }), all];
-    assert.deepEqual(importGroups(buildList(userEntry('jo')), groups).groupsOf('board', 'chiefs'), [
+    const groups = [group('Board', { ...addresses, member: ['uid=jo,o=x'] }), parentGroup];
+    assert.deepEqual(importGroups(buildList(userEntry('jo')), groups).listGroups('board', 'chiefs'), [
       'All,Board',
       'All,Board',
     ]);
     const file = 'Group,Mail,Member\nBoard,board@example.org,jo@example.org\nAll,,board@example.org\n';
-    assert.deepEqual(importGroups(emptyDirectory, file).groupsOf('board', 'jo'), ['All,Board', 'All,Board']);
+    assert.deepEqual(importGroups(emptyDirectory, file).listGroups('board', 'jo'), [
+      'All,Board',
+      'All,Board',
+    ]);
   });
 
   it('does not keep a group without members in the list of groups', () => {
     assert.equal(
-      importGroups(buildList(userEntry('jo')), [group('Board', addresses), all])
+      importGroups(buildList(userEntry('jo')), [group('Board', addresses), parentGroup])
         .lists.names()
         .groups.includes('Board'),
       false,
@@ -192,9 +197,9 @@ describe('the address of a group', () => {
 
   it('does not add a user who shares the address to the group', () => {
     const users = buildList(userEntry('jo', { mail: ['jo@example.org', 'board@example.org'] }));
-    assert.deepEqual(importGroups(users, [group('Board', addresses), all]).groupsOf('jo', 'board'), [
-      '',
-      'All,Board',
-    ]);
+    assert.deepEqual(
+      importGroups(users, [group('Board', addresses), parentGroup]).listGroups('jo', 'board'),
+      ['', 'All,Board'],
+    );
   });
 });
