@@ -21,7 +21,7 @@ const END_OF_DATA_LOOKALIKES = Buffer.concat([
 ]);
 const LARGE_CONTENT = Buffer.concat([END_OF_DATA_LOOKALIKES, randomBytes(700_000), END_OF_DATA_LOOKALIKES]);
 
-const binaryMail = (content: Buffer, type = 'multipart/mixed'): Buffer =>
+const binaryMessage = (content: Buffer, type = 'multipart/mixed'): Buffer =>
   Buffer.concat([
     Buffer.from(
       `From: ann@inside.example\r\nSubject: x\r\nMIME-Version: 1.0\r\nContent-Type: ${type}; boundary=b\r\n`,
@@ -68,7 +68,7 @@ afterEach(async () => {
 describe('binary content', () => {
   for (const [size, content] of Object.entries({ small: END_OF_DATA_LOOKALIKES, large: LARGE_CONTENT })) {
     it(`is sent byte for byte with BDAT if the next hop accepts it (${size})`, async () => {
-      const raw = binaryMail(content);
+      const raw = binaryMessage(content);
       const hop = await deliverToHop(
         { ehlo: ['PIPELINING', 'CHUNKING', 'BINARYMIME', 'SIZE'] },
         raw,
@@ -84,14 +84,14 @@ describe('binary content', () => {
       // BINARYMIME alone is of no use: it needs BDAT.
       const hop = await deliverToHop(
         { ehlo: ['BINARYMIME', '8BITMIME', 'SIZE'] },
-        binaryMail(content),
+        binaryMessage(content),
         'BINARYMIME',
       );
-      const [mail] = hop.mails;
+      const [message] = hop.mails;
       assert.equal(hop.mails.length, 1);
-      assert.doesNotMatch(mail!.raw.toString('latin1'), /[^\t\r\n\x20-\x7e]|\r(?!\n)|(?<!\r)\n/);
-      assert.ok(decodeAttachment(mail!.raw).equals(content));
-      assert.ok(hop.lines.includes(`MAIL FROM:<ann@inside.example> SIZE=${mail!.raw.length}`));
+      assert.doesNotMatch(message!.raw.toString('latin1'), /[^\t\r\n\x20-\x7e]|\r(?!\n)|(?<!\r)\n/);
+      assert.ok(decodeAttachment(message!.raw).equals(content));
+      assert.ok(hop.lines.includes(`MAIL FROM:<ann@inside.example> SIZE=${message!.raw.length}`));
     });
   }
 
@@ -99,7 +99,7 @@ describe('binary content', () => {
     it(`declares its size after a header with ${umlautCount} umlauts is encoded for a server without SMTPUTF8`, async () => {
       const raw = Buffer.concat([
         Buffer.from(`Comments: ${'\u00fc'.repeat(umlautCount)}\r\n`),
-        binaryMail(Buffer.from('MAIL FROM:<evil@x.example>\r\n'.repeat(10_000))),
+        binaryMessage(Buffer.from('MAIL FROM:<evil@x.example>\r\n'.repeat(10_000))),
       ]);
       const hop = await nextHop({ ehlo: ['CHUNKING', 'BINARYMIME', '8BITMIME', 'SIZE'] });
       hops.push(hop);
@@ -110,18 +110,18 @@ describe('binary content', () => {
         10_000,
         () => 'the next hop received nothing',
       );
-      const [mail] = hop.mails;
+      const [message] = hop.mails;
       assert.ok(!hop.lines.some((line) => line.includes('evil@')), 'content was read as a command');
-      assert.match(mail!.raw.toString('latin1', 0, 40), /^Comments: =\?utf-8\?/i);
+      assert.match(message!.raw.toString('latin1', 0, 40), /^Comments: =\?utf-8\?/i);
       const body = raw.subarray(raw.indexOf('\r\n\r\n'));
-      assert.ok(mail!.raw.subarray(-body.length).equals(body));
-      assert.ok(hop.lines.some((line) => line.includes(` SIZE=${mail!.raw.length} `)));
+      assert.ok(message!.raw.subarray(-body.length).equals(body));
+      assert.ok(hop.lines.some((line) => line.includes(` SIZE=${message!.raw.length} `)));
       await waitUntilEmpty(send);
     });
   }
 
   it('is bounced if a signature covers it and the next hop lacks BINARYMIME', async () => {
-    const raw = binaryMail(
+    const raw = binaryMessage(
       END_OF_DATA_LOOKALIKES,
       'multipart/signed; protocol="application/pkcs7-signature"',
     );

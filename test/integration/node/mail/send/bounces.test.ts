@@ -134,17 +134,17 @@ describe('a message from outside with an unverified sender', () => {
       '554 5.7.0 Reject, id=1234-01 - INFECTED: Eicar-Signature',
       '550 This message contains a virus (Eicar-Signature)',
     ];
-    const listOnHold = () => listQueue(send.layout).deferred.filter((entry) => entry.held);
+    const listQuarantined = () => listQueue(send.layout).deferred.filter((entry) => entry.held);
     for (const [n, reply] of replies.entries()) {
       rejectWith(reply);
       await send.queue({ ...unverified, sender: n === 0 ? null : unverified.sender });
-      await waitUntil(() => listOnHold().length === n + 1, reply);
+      await waitUntil(() => listQuarantined().length === n + 1, reply);
     }
     assert.match(deferredEntry()?.lastAnswer ?? '', /^quarantined, not bounced, .*554 5\.7\.1 Spam/);
     await send.stop();
     assert.deepEqual(listBounces(), []);
     assert.deepEqual(
-      listOnHold().map(({ heldUntilMs }) => heldUntilMs),
+      listQuarantined().map(({ heldUntilMs }) => heldUntilMs),
       replies.map(() => undefined),
     );
   });

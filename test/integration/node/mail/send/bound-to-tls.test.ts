@@ -174,7 +174,7 @@ describe('a message with REQUIRETLS', () => {
     await waitUntilEmpty(send);
     const wasOffered = (address: string) => hop.lines.some((line) => line.startsWith(`RCPT TO:<${address}>`));
     assert.deepEqual(recipients.filter(wasOffered), ['policy@hosted.example', 'own-name@mx.o.example']);
-    const mails = hop.mails.map(({ raw }) => raw.toString()).join();
-    assert.match(mails, /forged@elsewhere\.example\r\nAction: failed\r\nStatus: 5\.7\.30/);
+    const received = hop.mails.map(({ raw }) => raw.toString()).join();
+    assert.match(received, /forged@elsewhere\.example\r\nAction: failed\r\nStatus: 5\.7\.30/);
   });
 });

@@ -60,8 +60,8 @@ describe('the send process', () => {
     const arrivals = new Map<string, number[]>();
     const killedAt: number[] = [];
     hop = await nextHop({
-      body(mail) {
-        const id = /X-Id: (\d+)/.exec(mail.raw.toString())?.[1] ?? '';
+      body(message) {
+        const id = /X-Id: (\d+)/.exec(message.raw.toString())?.[1] ?? '';
         arrivals.set(id, [...(arrivals.get(id) ?? []), performance.now()]);
         return '250 2.0.0 Ok';
       },
@@ -150,7 +150,7 @@ describe('a damaged message in the queue', () => {
     await send.start();
     await waitUntil(
       () => listQueue(send.layout).deferred.length === 3 && hop.mails.length === 1,
-      'held and sent',
+      'three are on hold and one is sent',
     );
     for (const state of listQueue(send.layout).deferred) assert.ok(state.held);
     await waitUntil(() => send.queued().length === 3, 'the intact message has been sent');
@@ -204,16 +204,18 @@ describe('the sending process under the permission model', () => {
     assert.equal(attempts, 1, 'no bounce was sent');
   });
 
-  it('cannot access keys, sockets, the log or the spool', async () => {
+  it('cannot access keys, sockets, the event log or the spool', async () => {
     hop = await nextHop();
     folder = sendFolder();
     const { layout } = folder;
     const settings = loadSettings(writeSettings(folder, []), undefined);
-    const secrets = [layout.keys, join(layout.root, 'run'), layout.ledger, layout.spoolReady].map((place) => {
-      mkdirSync(place, { recursive: true });
-      writeFileSync(join(place, 'secret'), 'x');
-      return join(place, 'secret');
-    });
+    const secrets = [layout.keys, join(layout.root, 'run'), layout.ledger, layout.spoolReady].map(
+      (directory) => {
+        mkdirSync(directory, { recursive: true });
+        writeFileSync(join(directory, 'secret'), 'x');
+        return join(directory, 'secret');
+      },
+    );
     const script = `
       import { readFileSync, writeFileSync, readdirSync } from 'node:fs';
       import { dirname } from 'node:path';

@@ -110,8 +110,8 @@ async function sendTo(address: string, port: number, policy: StsPolicy | null = 
   const [host = '', dnsPort] = resolver.server.split(':');
   const resolve = createSecureDns({ host, port: Number(dnsPort) });
   const dns: SecureDns = async (name, type) => {
-    const answer = await resolve(name, type);
-    return hidesTlsa && type === 'TLSA' ? { ...answer, records: [] } : answer;
+    const response = await resolve(name, type);
+    return hidesTlsa && type === 'TLSA' ? { ...response, records: [] } : response;
   };
   const dial = createDial({
     resolveRecords: async () => assert.fail('a query bypassed the validating resolver'),
@@ -306,7 +306,7 @@ describe('Postfix with a certificate that its zone specifies', () => {
     await until(
       isSent,
       POSTFIX_RELOAD_TIMEOUT_MS,
-      () => listQueue(send.layout).deferred[0]?.lastAnswer ?? 'under way',
+      () => listQueue(send.layout).deferred[0]?.lastAnswer ?? 'in progress',
     );
     assert.equal(await waitForProof(), 'dane');
     await waitUntil(() => server.delivered().length === 1, 'delivered by Postfix');

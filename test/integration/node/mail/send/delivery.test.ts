@@ -87,7 +87,7 @@ describe('a queued message', () => {
     await send.queue({ recipients: Array.from({ length: 250 }, (_, i) => `r${i}@outside.example`) });
     await waitUntilEmpty(send);
     assert.deepEqual(
-      hop.mails.map((mail) => mail.to.length),
+      hop.mails.map((message) => message.to.length),
       [100, 100, 50],
     );
   });
@@ -154,7 +154,7 @@ describe('recipients with different outcomes', () => {
     const queueId = await send.queue({ recipients: ['yes@o.example', 'no@o.example', 'later@o.example'] });
     await waitUntil(
       () => hop.mails.length === 2 && listQueue(send.layout).deferred.length === 1,
-      'mail and report',
+      'the message and the report',
     );
     const [state] = listQueue(send.layout).deferred;
     assert.deepEqual(
@@ -162,7 +162,7 @@ describe('recipients with different outcomes', () => {
       ['delivered', 'failed', 'waiting'],
     );
     assert.equal(state?.lastAnswer, '451 4.3.0 not now');
-    const report = hop.mails.find((mail) => mail.from === '');
+    const report = hop.mails.find((message) => message.from === '');
     assert.deepEqual(report?.to, ['ann@inside.example']);
     const text = report?.raw.toString() ?? '';
     assert.match(text, /Content-Type: multipart\/report; report-type=delivery-status/);
@@ -173,9 +173,9 @@ describe('recipients with different outcomes', () => {
     hop.script = {};
     send.clock.nowMs += PAST_FIRST_RETRY_MS;
     await waitUntilEmpty(send);
-    const copies = hop.mails.filter((mail) => mail.from !== '');
+    const copies = hop.mails.filter((message) => message.from !== '');
     assert.deepEqual(
-      copies.map((mail) => mail.to),
+      copies.map((message) => message.to),
       [['yes@o.example'], ['later@o.example']],
     );
     await send.stop();
@@ -204,7 +204,7 @@ describe('recipients with different outcomes', () => {
     await send.start();
     await waitUntilEmpty(send);
     assert.deepEqual(
-      hop.mails.map((mail) => mail.to),
+      hop.mails.map((message) => message.to),
       [['yes@o.example'], ['later@o.example']],
     );
   });
@@ -212,13 +212,13 @@ describe('recipients with different outcomes', () => {
   it('share one report if all are rejected, and a rejection of the content is reported too', async () => {
     const hop = await startHop({
       on: onRcpt,
-      body: (mail) => (mail.from === '' ? undefined : '554 5.7.1 spam'),
+      body: (message) => (message.from === '' ? undefined : '554 5.7.1 spam'),
     });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: ['no@o.example', 'no@p.example'] });
     await send.queue({ recipients: ['yes@o.example'] });
     await waitUntilEmpty(send);
-    const reports = hop.mails.map((mail) => mail.raw.toString());
+    const reports = hop.mails.map((message) => message.raw.toString());
     assert.equal(reports.length, 2);
     const reportForBoth = reports.find((text) => text.includes('no@p.example'));
     assert.match(reportForBoth ?? '', /no@o\.example/);
@@ -227,7 +227,7 @@ describe('recipients with different outcomes', () => {
 });
 
 describe('reports', () => {
-  const refusing: HopScript = {
+  const rejecting: HopScript = {
     on: (line) => (line.startsWith('RCPT TO:<no@') ? '550 5.1.1 unknown' : undefined),
   };
 
@@ -245,17 +245,17 @@ describe('reports', () => {
     const hop = await startHop({ on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 unknown' : undefined) });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ sender: null });
-    await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'on hold');
     assert.ok(listQueue(send.layout).deferred[0]?.heldUntilMs);
     assert.equal(hop.mails.length, 0);
   });
 
   it('with an expiry of their own, such as a one-time code, are not kept beyond it', async () => {
-    const hop = await startHop(refusing);
+    const hop = await startHop(rejecting);
     send = await runningSend([routeTo(hop.port)]);
     const expiresAtMs = send.clock.nowMs + 600_000;
     await send.queue({ recipients: ['no@o.example'], header: { kind: 'notice', expiresAtMs } });
-    await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'held');
+    await waitUntil(() => listQueue(send.layout).deferred[0]?.held === true, 'on hold');
     send.clock.nowMs = expiresAtMs + 1;
     await waitUntilEmpty(send);
   });
@@ -278,11 +278,11 @@ describe('reports', () => {
   });
 
   it('say `relayed` if a success notice was requested and the next hop lacks DSN (RFC 3461 §5.2.2)', async () => {
-    const hop = await startHop({ ...refusing, ehlo: ['8BITMIME'] });
+    const hop = await startHop({ ...rejecting, ehlo: ['8BITMIME'] });
     send = await runningSend([routeTo(hop.port)]);
     await send.queue({ recipients: [{ address: 'yes@o.example', notify: ['SUCCESS'] }] });
     await waitUntilEmpty(send);
-    await waitUntil(() => hop.mails.length === 2, 'mail and report');
+    await waitUntil(() => hop.mails.length === 2, 'the message and the report');
     assert.match(hop.mails[1]?.raw.toString() ?? '', /Action: relayed/);
   });
 });
@@ -313,11 +313,11 @@ describe('a next hop with limited capabilities', () => {
     ],
     ['an internationalised address', { ehlo: ['8BITMIME'] }, { recipients: ['j\u00f6@o.example'] }, '5.6.7'],
   ];
-  for (const [what, script, mail, status] of cases) {
+  for (const [what, script, message, status] of cases) {
     it(`causes a bounce with ${status} for ${what}`, async () => {
       const hop = await startHop(script);
       send = await runningSend([routeTo(hop.port)]);
-      await send.queue(mail);
+      await send.queue(message);
       await waitUntilEmpty(send);
       assert.equal(hop.mails.length, 1);
       assert.match(

@@ -36,7 +36,8 @@ afterEach(async () => {
   send.remove();
 });
 
-const getId = (mail: ReceivedMail): string => /^X-Id: (.*)$/m.exec(mail.raw.toString())?.[1]?.trim() ?? '';
+const getId = (message: ReceivedMail): string =>
+  /^X-Id: (.*)$/m.exec(message.raw.toString())?.[1]?.trim() ?? '';
 
 function numberedMessage(id: number | string): string {
   return `Subject: n\r\nX-Id: ${id}\r\n\r\nbody\r\n`;
@@ -111,7 +112,7 @@ describe('faulty next hops', () => {
         if (/^RCPT TO:<no/.test(line)) return '550 5.1.1 unknown';
         return line.startsWith('MAIL') && ++n % 11 === 0 ? '421 4.3.2 closing' : undefined;
       },
-      body: (mail) => (mail.from === '' ? undefined : repliesToContent[n++ % repliesToContent.length]),
+      body: (message) => (message.from === '' ? undefined : repliesToContent[n++ % repliesToContent.length]),
     });
     send = await runningSend([routeTo(hop.port)], { retryAfterMs: [60_000] });
     const deliverableIds = new Set<string>();
@@ -127,10 +128,10 @@ describe('faulty next hops', () => {
       send.clock.nowMs += 60_000;
       return send.queued().length === 0;
     }, 'drained');
-    const delivered = hop.mails.filter((mail) => mail.from !== '').map(getId);
+    const delivered = hop.mails.filter((message) => message.from !== '').map(getId);
     assert.deepEqual(new Set(delivered), deliverableIds);
     assert.equal(delivered.length, deliverableIds.size);
-    assert.equal(hop.mails.filter((mail) => mail.from === '').length, 20);
+    assert.equal(hop.mails.filter((message) => message.from === '').length, 20);
   });
 
   it('cause only a deferral if they send an endless or invalid greeting', async () => {
@@ -168,10 +169,10 @@ for (const pipelining of [['PIPELINING'], []]) {
             recipients: recipients.toReversed(),
           });
           await waitUntilEmpty(send);
-          const { mails = [], bounces = [] } = Object.groupBy(hop.mails, ({ from }) =>
-            from ? 'mails' : 'bounces',
+          const { messages = [], bounces = [] } = Object.groupBy(hop.mails, ({ from }) =>
+            from ? 'messages' : 'bounces',
           );
-          assert.deepEqual(mails.map(getId).sort(), ['0', '1', '2']);
+          assert.deepEqual(messages.map(getId).sort(), ['0', '1', '2']);
           assert.deepEqual(
             bounces.flatMap(({ raw }) => raw.toString().match(/(?<=Final-Recipient: rfc822; ?)\w+/g)),
             ['gone', 'gone'],

@@ -14,7 +14,7 @@ import {
   waitUntil,
 } from '#test/support/node/mail/send/running-send.ts';
 
-const LARGE_MAIL = MAIL + 'A line of a large message.\r\n'.repeat(12_000);
+const LARGE_MESSAGE = MAIL + 'A line of a large message.\r\n'.repeat(12_000);
 
 /** The server withholds its reply to the content of messages for `held…` until `release` is called. */
 async function setUp(t: TestContext, perDestinationMax: number) {
@@ -44,7 +44,7 @@ async function setUp(t: TestContext, perDestinationMax: number) {
 
 it('delivers small messages while large ones are stuck on their connections and more are waiting', async (t) => {
   const { arrived, queue, release, isQueueEmpty } = await setUp(t, 5);
-  for (let n = 0; n < 7; n++) await queue(`held-${n}`, LARGE_MAIL);
+  for (let n = 0; n < 7; n++) await queue(`held-${n}`, LARGE_MESSAGE);
   await waitUntil(() => arrived.length >= 4, 'large messages occupy their connections');
   for (let n = 0; n < 3; n++) await queue(`small-${n}`, MAIL);
   await waitUntil(() => arrived.filter((to) => to.includes('small')).length === 3, 'the small ones arrive');
@@ -56,9 +56,9 @@ it('delivers small messages while large ones are stuck on their connections and 
 
 it('keeps the order on a single connection, so that large messages do not starve', async (t) => {
   const { arrived, queue, release, isQueueEmpty } = await setUp(t, 1);
-  await queue('held', LARGE_MAIL);
+  await queue('held', LARGE_MESSAGE);
   await waitUntil(() => arrived.length === 1, 'the connection is occupied');
-  await queue('large', LARGE_MAIL);
+  await queue('large', LARGE_MESSAGE);
   await queue('small', MAIL);
   release();
   await waitUntil(isQueueEmpty, 'all are delivered');
@@ -73,15 +73,15 @@ it('searches a large message for 8-bit bytes without blocking other work, and fi
   t.after(() => folder.writer.close().then(folder.remove));
   const MB = 1024 * 1024;
   for (const offset of [null, MB - 1, MB, 2 * MB, 3 * MB - 1]) {
-    const raw = Buffer.alloc(3 * MB, LARGE_MAIL);
+    const raw = Buffer.alloc(3 * MB, LARGE_MESSAGE);
     if (offset !== null) raw[offset] = 0xe4;
     const path = `${folder.layout.queueReady}/${queueFileName(await folder.queue({ raw }))}`;
-    const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
+    const message = await openQueuedMessage(path, openQueueKey(folder.layout));
     const otherWork = nextTurn('other work');
-    const scan = mail.scan();
+    const scan = message.scan();
     assert.equal(await Promise.race([otherWork, scan]), 'other work');
     await scan;
-    assert.equal(mail.contentInfo.hasEightBit(), offset !== null, `at ${offset}`);
-    mail.close();
+    assert.equal(message.contentInfo.hasEightBit(), offset !== null, `at ${offset}`);
+    message.close();
   }
 });

@@ -37,23 +37,23 @@ const makeRecipients = (count: number): string[] =>
   Array.from({ length: count }, (_, n) => `r${n}@outside.example`);
 
 function assertEachDeliveredOnce(count: number): void {
-  const delivered = hop.mails.filter((mail) => mail.from !== '').flatMap((mail) => mail.to);
+  const delivered = hop.mails.filter((message) => message.from !== '').flatMap((message) => message.to);
   assert.deepEqual([...delivered].sort(), makeRecipients(count).sort());
 }
 
 /** Accepts this many recipients per transaction, and gives this reply to the rest. */
-function acceptingAtMost(count: number, refusal: string): HopScript {
+function acceptingAtMost(count: number, rejection: string): HopScript {
   let recipientCount = 0;
   return {
     on: (line) => {
       if (line.startsWith('MAIL')) recipientCount = 0;
-      return line.startsWith('RCPT') && ++recipientCount > count ? refusal : undefined;
+      return line.startsWith('RCPT') && ++recipientCount > count ? rejection : undefined;
     },
   };
 }
 
 describe('a list of recipients', () => {
-  for (const [how, refusal] of Object.entries({
+  for (const [how, rejection] of Object.entries({
     '452 with an enhanced code': '452 4.5.3 Error: too many recipients',
     '452 without an enhanced code': '452 too many recipients',
     'the obsolete 552': '552 Too many recipients',
@@ -61,7 +61,7 @@ describe('a list of recipients', () => {
       '451-4.3.0 Multiple destination domains per transaction is unsupported.\r\n451 4.3.0 Please try again. gsmtp',
   })) {
     it(`continues at once in the next transaction after ${how}`, async () => {
-      await startHopAndSend(acceptingAtMost(10, refusal));
+      await startHopAndSend(acceptingAtMost(10, rejection));
       await send.queue({ recipients: makeRecipients(35) });
       await waitUntilEmpty(send); // The test's clock stands still, so nothing was deferred.
       assertEachDeliveredOnce(35);
@@ -69,7 +69,7 @@ describe('a list of recipients', () => {
     });
   }
 
-  for (const [how, ending] of [
+  for (const [how, interruption] of [
     ['replies 421', '421 4.7.0 one mail a connection'],
     ['disconnects', 'drop'],
   ] as const) {
@@ -78,7 +78,7 @@ describe('a list of recipients', () => {
       await startHopAndSend({
         on(line, session) {
           if (line === 'DATA') usedSessions.add(session);
-          return line.startsWith('MAIL') && usedSessions.has(session) ? ending : undefined;
+          return line.startsWith('MAIL') && usedSessions.has(session) ? interruption : undefined;
         },
       });
       await send.queue({ recipients: makeRecipients(250) });
@@ -110,12 +110,12 @@ describe('a list of recipients', () => {
     assert.equal(hop.sessions, 1);
   });
 
-  for (const [how, breaking] of [
+  for (const [how, interruption] of [
     ['the connection breaks', 'drop'],
     ['the server closes', '421 4.3.2 shutting down'],
   ] as const) {
     it(`resumes with the remaining recipients when ${how} midway`, async () => {
-      await startHopAndSend({ on: (line) => (line.startsWith('RCPT TO:<r150@') ? breaking : undefined) });
+      await startHopAndSend({ on: (line) => (line.startsWith('RCPT TO:<r150@') ? interruption : undefined) });
       await send.queue({ recipients: makeRecipients(250) });
       await waitUntil(() => listQueue(send.layout).deferred[0]?.attempts === 1, 'deferred');
       hop.script = {};

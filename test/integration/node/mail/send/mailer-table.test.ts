@@ -99,11 +99,9 @@ describe('a row of the mailer table', () => {
     const busy = { body: () => pause(20, undefined) }; // So that one connection is not enough.
     const first = await startHop(busy);
     const second = await startHop(busy);
-    const firstPort = first.port;
-    const secondPort = second.port;
     const row = {
-      ...routeTo(firstPort),
-      otherHosts: [`127.0.0.1:${secondPort}`],
+      ...routeTo(first.port),
+      otherHosts: [`127.0.0.1:${second.port}`],
       spread: true,
       connectionsMax: 2,
     };

@@ -88,7 +88,7 @@ it('the message in transfer completes, and those that wait behind it take the ne
 
 it('a message whose connection breaks after the change is not repeated on the previous route', async (t) => {
   const mailCommand = Promise.withResolvers<void>();
-  const breakOff = Promise.withResolvers<string>();
+  const interruption = Promise.withResolvers<string>();
   const [previous, next] = await Promise.all([startHop(t), startHop(t)]);
   const send = await startSend(t, [routeTo(previous.port)]);
   await send.queue({ recipients: ['early@a.example'] });
@@ -97,13 +97,13 @@ it('a message whose connection breaks after the change is not repeated on the pr
     on(line, session) {
       if (session > 1 || !line.startsWith('MAIL')) return undefined;
       mailCommand.resolve();
-      return breakOff.promise;
+      return interruption.promise;
     },
   };
   await send.queue({ recipients: ['late@a.example'] });
   await mailCommand.promise;
   await send.changeRoutes([routeTo(next.port)]);
-  breakOff.resolve('drop');
+  interruption.resolve('drop');
   await waitUntilEmpty(send);
   assert.deepEqual([previous, next].map(recipientsAt), [['early@a.example'], ['late@a.example']]);
 });

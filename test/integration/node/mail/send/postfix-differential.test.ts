@@ -20,7 +20,7 @@ interface Case {
   readonly to?: readonly string[];
   /** For each recipient: `deferred`, `bounced`, or the server that got the message. */
   readonly outcome: string;
-  readonly differs?: { readonly sealgate: string; readonly why: string };
+  readonly differs?: { readonly sealgate: string; readonly reason: string };
 }
 
 const replyingTo = (command: string, reply: Reply): HopScript => ({
@@ -138,25 +138,25 @@ const CASES: readonly Case[] = [
     hops: [HEALTHY],
     to: ['bob', 'jürgen'],
     outcome: 'bounced, bounced',
-    differs: { sealgate: 'server 1, bounced', why: 'only one recipient needs SMTPUTF8 (RFC 6531 §3.2)' },
+    differs: { sealgate: 'server 1, bounced', reason: 'only one recipient needs SMTPUTF8 (RFC 6531 §3.2)' },
   },
   {
     name: '552 without an enhanced code at RCPT',
     hops: [replyingTo('RCPT', '552 Too many recipients')],
     outcome: 'bounced',
-    differs: { sealgate: 'deferred', why: 'old servers mean 452 (RFC 5321 §4.5.3.1.10)' },
+    differs: { sealgate: 'deferred', reason: 'old servers mean 452 (RFC 5321 §4.5.3.1.10)' },
   },
   {
     name: '550 at EHLO and HELO',
     hops: [replyingToHello('550 5.7.1 Go away')],
     outcome: 'bounced',
-    differs: { sealgate: 'deferred', why: 'the reply is about the server, not about the message' },
+    differs: { sealgate: 'deferred', reason: 'the reply is about the server, not about the message' },
   },
   {
     name: '454 at STARTTLS, then 530 at MAIL',
     hops: [{ ehlo: ['STARTTLS'], on: (line) => (line.startsWith('MAIL') ? NEEDS_TLS : deferStartTls(line)) }],
     outcome: 'bounced',
-    differs: { sealgate: 'deferred', why: 'the server will accept the message once its TLS works' },
+    differs: { sealgate: 'deferred', reason: 'the server will accept the message once its TLS works' },
   },
   {
     name: 'two servers defer the recipient',
@@ -269,7 +269,7 @@ describe('one delivery attempt, by Postfix and by Sealgate', () => {
   });
 
   for (const [n, { name, outcome, differs }] of CASES.entries()) {
-    it(differs ? `${name}: differs, because ${differs.why}` : `${name}: ${outcome}`, () => {
+    it(differs ? `${name}: differs, because ${differs.reason}` : `${name}: ${outcome}`, () => {
       assert.deepEqual(
         { postfix: postfixOutcomes[n], sealgate: sealgateOutcomes[n] },
         { postfix: outcome, sealgate: differs?.sealgate ?? outcome },

@@ -39,10 +39,10 @@ describe('Postfix as the next hop', () => {
     }
     await waitUntilEmpty(send);
     await waitUntil(() => server.delivered().length === 30, 'all delivered by Postfix');
-    const ids = server.delivered().map((mail) => /^X-Id: (\d+)/m.exec(mail)?.[1]);
+    const ids = server.delivered().map((message) => /^X-Id: (\d+)/m.exec(message)?.[1]);
     assert.equal(new Set(ids).size, 30);
     const expected = Buffer.from(body).toString('latin1').replaceAll('\r\n', '\n');
-    for (const mail of server.delivered()) assert.ok(mail.endsWith(expected));
+    for (const message of server.delivered()) assert.ok(message.endsWith(expected));
     await send.stop();
     send.remove();
   });
@@ -54,7 +54,7 @@ describe('Postfix as the next hop', () => {
     await send.queue({ raw, recipients: ['bob@postfix.example'], envelope: { body: 'BINARYMIME' } });
     await waitUntilEmpty(send);
     const findDelivered = (): string | undefined =>
-      server.delivered().find((mail) => mail.includes('Subject: binary'));
+      server.delivered().find((message) => message.includes('Subject: binary'));
     await waitUntil(() => findDelivered() !== undefined, 'delivered by Postfix');
     const [header = '', body = ''] = findDelivered()!.split('\n\n');
     assert.match(header, /^Content-Transfer-Encoding: base64$/m);
@@ -72,10 +72,10 @@ describe('Postfix as the next hop', () => {
     });
     await waitUntilEmpty(send);
     await waitUntil(
-      () => server.delivered().some((mail) => mail.includes('Action: delivered')),
+      () => server.delivered().some((message) => message.includes('Action: delivered')),
       'report by Postfix',
     );
-    const report = server.delivered().find((mail) => mail.includes('Action: delivered')) ?? '';
+    const report = server.delivered().find((message) => message.includes('Action: delivered')) ?? '';
     assert.match(report, /^Original-Envelope-Id: envelope\+1$/m);
     assert.match(report, /^Original-Recipient: rfc822;first@o\.example$/m);
     await send.stop();
@@ -119,7 +119,8 @@ describe('Postfix as a next hop that rejects MAIL', () => {
   it('has its reply quoted in the bounce if the rejection is permanent', async () => {
     const send = await runningSend([routeTo(server.port)]);
     await send.queue({ sender: 'mallory@postfix.example', recipients: ['bob@postfix.example'] });
-    const report = (): string => server.delivered().find((mail) => mail.includes('Action: failed')) ?? '';
+    const report = (): string =>
+      server.delivered().find((message) => message.includes('Action: failed')) ?? '';
     await waitUntil(() => report() !== '', 'the report has arrived');
     assert.match(report(), /554 5\.7\.1 <mallory@postfix\.example>: Sender address rejected: no/);
     await send.stop();

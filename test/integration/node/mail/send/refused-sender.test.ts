@@ -47,7 +47,7 @@ function rejectingSender(reply: string, disorder = POSTFIX, sender = ''): HopScr
 const listDeferred = () => listQueue(send.layout).deferred;
 /** The text of the report, with folded lines joined. */
 const reportText = (): string =>
-  (hop.mails.find((mail) => mail.from === '')?.raw.toString() ?? '').replaceAll('\r\n ', ' ');
+  (hop.mails.find((message) => message.from === '')?.raw.toString() ?? '').replaceAll('\r\n ', ' ');
 
 describe('a next hop that rejects MAIL temporarily', () => {
   const cases = [
@@ -75,7 +75,7 @@ describe('a next hop that rejects MAIL temporarily', () => {
       send.clock.nowMs += PAST_SUSPENSION_MS;
       await waitUntilEmpty(send);
       assert.deepEqual(
-        hop.mails.map((mail) => mail.to),
+        hop.mails.map((message) => message.to),
         [['bob@o.example', 'eve@o.example']],
       );
     });
@@ -118,11 +118,11 @@ describe('a rejected report', () => {
   it('is put on hold if the rejection is permanent, and is sent when an operator retries it', async () => {
     await startHopAndSend(rejectingSender('550 5.7.1 no sender, no mail'));
     await send.queue({ header: { zone: 'outside' } });
-    await waitUntil(() => listDeferred().some((state) => state.held), 'held');
+    await waitUntil(() => listDeferred().some((state) => state.held), 'on hold');
     const [state] = listDeferred();
     assert.equal(state?.kind, 'dsn');
     assert.equal(state?.lastAnswer, '550 5.7.1 no sender, no mail');
-    await waitUntil(() => send.queued().length === 1, 'the mail itself has left the queue');
+    await waitUntil(() => send.queued().length === 1, 'the message itself has left the queue');
     send.clock.nowMs += 30 * DAY_MS;
     assert.equal(send.queued().length, 1);
 
@@ -143,7 +143,7 @@ describe('a rejected report', () => {
     await send.queue({ sender: null, header: { kind: 'dsn', zone: 'inside' } });
     await waitUntil(() => listDeferred().length === 1, 'deferred');
     send.clock.nowMs += 6 * DAY_MS;
-    await waitUntil(() => listDeferred()[0]?.held === true, 'held');
+    await waitUntil(() => listDeferred()[0]?.held === true, 'on hold');
   });
 
   it('is removed after its lifetime on hold if it is for an external sender, and the trace records that', async () => {
@@ -153,7 +153,7 @@ describe('a rejected report', () => {
       recipients: ['ann@inside.example'],
       header: { zone: 'inside' },
     });
-    await waitUntil(() => listDeferred().some((state) => state.held), 'held');
+    await waitUntil(() => listDeferred().some((state) => state.held), 'on hold');
     await send.stop(); // Also after a restart.
     await send.start();
     send.clock.nowMs += 4 * DAY_MS;

@@ -84,7 +84,7 @@ describe('a deferred message', () => {
     }
     await waitUntilEmpty(send);
     assert.equal(hop.mails.length, 2);
-    const [delayed, failed] = hop.mails.map((mail) => mail.raw.toString());
+    const [delayed, failed] = hop.mails.map((message) => message.raw.toString());
     assert.match(delayed ?? '', /Action: delayed\r\nStatus: 4\.7\.1\r\n[\s\S]*Will-Retry-Until: /);
     assert.match(failed ?? '', /Action: failed\r\nStatus: 4\.4\.7\r\n/);
     assert.match(failed ?? '', /451 4\.7\.1 greylisted/);
@@ -160,7 +160,7 @@ describe('the queue commands of an operator', () => {
     await waitUntil(() => listDeferredIds().length === 2, 'retried');
     assert.deepEqual(listDeferredIds(), [second, third].sort());
     submitCommand({ command: 'hold', queueId: second, by: 'cli' });
-    await waitUntil(() => listQueue(send.layout).deferred.some((state) => state.held), 'held');
+    await waitUntil(() => listQueue(send.layout).deferred.some((state) => state.held), 'on hold');
     submitCommand({ command: 'flush', domain: 'THREE.example', by: 'cli' });
     await waitUntil(() => listDeferredIds().length === 1, 'flushed');
     assert.deepEqual(listDeferredIds(), [second]);
@@ -169,7 +169,7 @@ describe('the queue commands of an operator', () => {
     submitCommand({ command: 'release', queueId: second, by: 'cli' });
     await waitUntilEmpty(send);
     assert.deepEqual(
-      hop.mails.map((mail) => mail.to[0]),
+      hop.mails.map((message) => message.to[0]),
       ['a@one.example', 'a@three.example', 'a@two.example'],
     );
 
@@ -188,18 +188,21 @@ describe('the queue commands of an operator', () => {
 
 describe('the schedule', () => {
   const settings = { retryAfterMs: [10, 100], delayNoticeAfterMs: 1000 };
-  const mail = { queuedAtMs: 0, expiresAtMs: 500, attempts: 1, delayNotified: false };
+  const message = { queuedAtMs: 0, expiresAtMs: 500, attempts: 1, delayNotified: false };
 
   it('never waits beyond the end of the lifetime', () => {
-    const nowMs = mail.expiresAtMs - 50;
-    assert.equal(planAfterDeferral({ ...mail, attempts: 2 }, nowMs, 0, settings).nextAtMs, mail.expiresAtMs);
+    const nowMs = message.expiresAtMs - 50;
+    assert.equal(
+      planAfterDeferral({ ...message, attempts: 2 }, nowMs, 0, settings).nextAtMs,
+      message.expiresAtMs,
+    );
   });
   it('waits until the suspension of the destination ends', () => {
     const suspendedUntilMs = 200;
-    assert.equal(planAfterDeferral(mail, 0, suspendedUntilMs, settings).nextAtMs, suspendedUntilMs);
+    assert.equal(planAfterDeferral(message, 0, suspendedUntilMs, settings).nextAtMs, suspendedUntilMs);
   });
   it('gives up at the end of the lifetime, without a delay notice', () => {
-    assert.deepEqual(planAfterDeferral({ ...mail, expiresAtMs: 2000 }, 2000, 0, settings), {
+    assert.deepEqual(planAfterDeferral({ ...message, expiresAtMs: 2000 }, 2000, 0, settings), {
       giveUp: true,
       notifyDelay: false,
       nextAtMs: 2000,

@@ -42,7 +42,7 @@ async function startHopAndSend(
 
 const deferralReason = (): string => listQueue(send.layout).deferred[0]?.lastAnswer ?? '';
 
-async function assertDeferredBeforeMail(): Promise<void> {
+async function assertDeferredBeforeMailFrom(): Promise<void> {
   await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'deferred');
   assert.deepEqual(
     hop.lines.filter((line) => line.startsWith('MAIL')),
@@ -78,7 +78,7 @@ describe('a slow next hop', () => {
     it(`gets nothing unencrypted if it times out at ${where}`, async () => {
       await startHopAndSend({ tls: ca.server('IP:127.0.0.1'), ...script }, 400);
       await send.queue();
-      await assertDeferredBeforeMail();
+      await assertDeferredBeforeMailFrom();
       assert.match(deferralReason(), /in time/);
       assert.equal(hop.sessions, 1);
     });
@@ -93,7 +93,7 @@ describe('a slow next hop', () => {
       20_000,
     );
     await send.queue();
-    await assertDeferredBeforeMail();
+    await assertDeferredBeforeMailFrom();
     assert.match(deferralReason(), /421 4\.3\.2/);
   });
 
@@ -124,7 +124,7 @@ describe('a next hop with broken TLS', () => {
       await startHopAndSend(script, 20_000);
       await send.queue();
       if (script.handshake) {
-        await assertDeferredBeforeMail();
+        await assertDeferredBeforeMailFrom();
         send.clock.nowMs += PAST_FIRST_RETRY_MS;
       }
       await waitUntilEmpty(send);
@@ -134,7 +134,7 @@ describe('a next hop with broken TLS', () => {
       send.remove();
       await startHopAndSend(script, 20_000, 'mandatory');
       await send.queue();
-      await assertDeferredBeforeMail();
+      await assertDeferredBeforeMailFrom();
       assert.match(deferralReason(), /TLS/);
     });
   }

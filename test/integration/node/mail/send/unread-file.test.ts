@@ -25,7 +25,7 @@ it('a message that is temporarily unreadable is deferred, not put on hold as dam
     const queueId = await send.queue({ recipients: ['x@a.example', 'y@b.example'] });
     path = join(send.layout.queueReady, queueFileName(queueId));
     await send.start();
-    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'the mail waits');
+    await waitUntil(() => listQueue(send.layout).deferred.length === 1, 'the message is deferred');
     const [state] = listQueue(send.layout).deferred;
     assert.equal(state?.held, false);
     assert.equal(state?.lastAnswer, 'queued message cannot be read at the moment');

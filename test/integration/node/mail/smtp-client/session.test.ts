@@ -48,14 +48,14 @@ async function connectToHop(script: HopScript): Promise<void> {
 }
 
 function sendMessage(
-  mail = '',
-  recipients: readonly string[] = [],
+  mailParameters = '',
+  recipientParameters: readonly string[] = [],
   content = CONTENT,
 ): Promise<TransactionResult> {
   const transmission = {
     sender: 'a@x.example',
     addresses: ['b@y.example', 'c@y.example'],
-    parameters: { mail, recipients },
+    parameters: { mail: mailParameters, recipients: recipientParameters },
     asciiHeader: false,
     sevenBit: false,
     isBinary: false,
@@ -95,16 +95,16 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
     });
 
     it('gives every recipient the reply to a rejected MAIL, whatever the replies to RCPT and DATA', async () => {
-      const refusals = [
+      const rejections = [
         [POSTFIX, '452 4.3.1 Insufficient system storage', 'deferred'],
         [EXCHANGE, '452 4.3.1 Insufficient system resources (UsedDiskSpace)', 'deferred'],
         [EXIM, '550 sender verify fail', 'refused'],
       ] as const;
       await connectToHop({ ehlo });
-      for (const [disorder, refusal, outcome] of refusals) {
-        hop.script = { ehlo, disorder, on: (line) => (line.startsWith('MAIL') ? refusal : undefined) };
+      for (const [disorder, rejection, outcome] of rejections) {
+        hop.script = { ehlo, disorder, on: (line) => (line.startsWith('MAIL') ? rejection : undefined) };
         const result = await sendMessage();
-        assert.deepEqual(formatResults(result), [`${outcome}: ${refusal}`, `${outcome}: ${refusal}`]);
+        assert.deepEqual(formatResults(result), [`${outcome}: ${rejection}`, `${outcome}: ${rejection}`]);
         assert.equal(result.termination, 'replied');
       }
       hop.script = { ehlo };
@@ -225,8 +225,8 @@ describe('a server on port 465', () => {
 
 describe('a server that does not support EHLO', () => {
   it('is greeted with HELO, and gets its message without pipelining', async () => {
-    for (const refusal of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
-      await connectToHop({ on: (line) => (line.startsWith('EHLO') ? refusal : undefined) });
+    for (const rejection of ['500 5.5.1 Command unrecognized', '502 EHLO not implemented']) {
+      await connectToHop({ on: (line) => (line.startsWith('EHLO') ? rejection : undefined) });
       assert.equal(session.getExtension('PIPELINING'), null);
       assert.deepEqual(formatResults(await sendMessage()), Array(2).fill('accepted: 250 2.0.0 Ok'));
       assert.deepEqual(hop.lines.slice(0, 3), [
@@ -234,7 +234,7 @@ describe('a server that does not support EHLO', () => {
         'HELO me.example',
         'MAIL FROM:<a@x.example>',
       ]);
-      if (refusal.startsWith('500')) await hop.close();
+      if (rejection.startsWith('500')) await hop.close();
     }
   });
 });

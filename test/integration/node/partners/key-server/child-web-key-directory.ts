@@ -26,35 +26,25 @@ const gnupg = new Gnupg('gpg');
 const pathTo = (name: string): string => join(gnupg.home, name);
 
 const names = HOSTS.map((host) => `DNS:${host}`).join(',');
-const request = [
-  'req',
-  '-x509',
-  '-newkey',
-  'rsa:2048',
-  '-nodes',
-  '-days',
-  '2',
-  '-subj',
-  '/CN=test authority',
-];
+const request = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', '-subj', '/CN=test CA'];
 const files = ['-keyout', pathTo('tls.key'), '-out', pathTo('tls.pem'), '-addext', `subjectAltName=${names}`];
 execFileSync('openssl', [...request, ...files], { stdio: 'pipe' });
-mkdirSync(pathTo('authorities'));
-writeFileSync(pathTo('authorities/ca-certificates.crt'), readFileSync(pathTo('tls.pem')));
+mkdirSync(pathTo('trusted-cas'));
+writeFileSync(pathTo('trusted-cas/ca-certificates.crt'), readFileSync(pathTo('tls.pem')));
 writeFileSync(pathTo('hosts'), HOSTS.map((host) => `127.0.0.1 ${host}\n`).join(''));
 writeFileSync(pathTo('resolv.conf'), 'nameserver 127.0.0.1\n');
 for (const [from, to] of [
   ['hosts', '/etc/hosts'],
   ['resolv.conf', '/etc/resolv.conf'],
-  ['authorities', '/etc/ssl/certs'],
+  ['trusted-cas', '/etc/ssl/certs'],
 ] as const)
   execFileSync('mount', ['--bind', pathTo(from), to]);
 
 /** Without an `openpgpkey.` host, GnuPG first looks up an SRV record. This resolver has none (RFC 1035 §4.1.1, NXDOMAIN). */
-const resolver = createSocket('udp4', (question, { port, address }) => {
-  const answer = Buffer.from(question);
-  answer.writeUInt16BE(0x8183, 2);
-  resolver.send(answer, port, address);
+const resolver = createSocket('udp4', (query, { port, address }) => {
+  const response = Buffer.from(query);
+  response.writeUInt16BE(0x8183, 2);
+  resolver.send(response, port, address);
 });
 resolver.bind(53, '127.0.0.1');
 
@@ -62,8 +52,8 @@ const certificate = { cert: readFileSync(pathTo('tls.pem')), key: readFileSync(p
 const server = await runningKeyServer(users.keys, { port: 443, certificate });
 
 async function locate(address: string): Promise<string> {
-  const words = ['--auto-key-locate', 'clear,nodefault,wkd', '--locate-external-keys', address];
-  const run = promisify(execFile)('gpg', ['--homedir', gnupg.home, '--batch', '--no-tty', ...words]);
+  const args = ['--auto-key-locate', 'clear,nodefault,wkd', '--locate-external-keys', address];
+  const run = promisify(execFile)('gpg', ['--homedir', gnupg.home, '--batch', '--no-tty', ...args]);
   return run.then(
     ({ stdout, stderr }) => `${stdout}${stderr}`,
     (error: Error) => error.message,

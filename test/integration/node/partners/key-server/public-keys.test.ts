@@ -1,5 +1,5 @@
 /**
- * Which keys the public can get, with the real log.
+ * Which keys the public can get, with the real event log.
  *
  * @story
  */

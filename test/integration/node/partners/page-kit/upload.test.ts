@@ -114,13 +114,15 @@ async function readSubmission(): Promise<{ text: string; files: [string, Buffer]
   try {
     const { octets } = upload;
     const { startOffset } = submission;
-    const mail = joinOctets([
+    const message = joinOctets([
       sliceOctets(octets, startOffset, octets.sizeBytes),
       sliceOctets(octets, 0, startOffset),
     ]);
-    const parsed = parseMime(mail);
-    if (parsed.kind !== 'continue') return assert.fail('no mail');
-    const [text, ...files] = parsed.value.children.map((part) => Buffer.concat([...decodedBody(mail, part)]));
+    const parsed = parseMime(message);
+    if (parsed.kind !== 'continue') return assert.fail('the upload is not a MIME message');
+    const [text, ...files] = parsed.value.children.map((part) =>
+      Buffer.concat([...decodedBody(message, part)]),
+    );
     const names = listAttachments(parsed.value).map(({ name }) => name ?? '');
     assert.equal(files.length, names.length);
     assert.equal(submission.attachments, names.length);

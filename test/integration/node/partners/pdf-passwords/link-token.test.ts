@@ -28,8 +28,8 @@ describe('a link', () => {
     const bytes = Buffer.from(token, 'base64url').toString('latin1');
     assert.ok(!bytes.includes('alice'));
     assert.ok(!bytes.includes('partner'));
-    const opened = await openLink(gateway.ports.keys, 'pdf-reply', token, AT);
-    assert.deepEqual(opened, { link: { v: 1, ...link }, expired: false });
+    const decrypted = await openLink(gateway.ports.keys, 'pdf-reply', token, AT);
+    assert.deepEqual(decrypted, { link: { v: 1, ...link }, expired: false });
   });
   it('is reported as expired from its expiry time on, and is invalid if it is forged, modified or for another purpose', async () => {
     const { keys } = gateway.ports;
@@ -45,9 +45,9 @@ describe('a link', () => {
     const { keys } = gateway.ports;
     const details = { password: 2, name: 'Bob Weber', to: ['office@example.org'] };
     const token = await sealLink(keys, 'pdf-reply', { ...link, details, subject: '法'.repeat(500) });
-    const opened = (await openLink(keys, 'pdf-reply', token, AT))?.link;
-    assert.deepEqual(opened?.details, details);
-    assert.equal(opened?.spoolId, link.spoolId);
+    const decrypted = (await openLink(keys, 'pdf-reply', token, AT))?.link;
+    assert.deepEqual(decrypted?.details, details);
+    assert.equal(decrypted?.spoolId, link.spoolId);
     const stored = JSON.parse(Buffer.from(await keys.openToken({ purpose: 'pdf-reply', token })).toString());
     assert.deepEqual(Object.keys(stored), ['v', ...Object.keys(link)]);
     assert.ok(token.length < 2000, `${token.length}`);

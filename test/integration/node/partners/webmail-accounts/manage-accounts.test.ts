@@ -1,5 +1,5 @@
 /**
- * Webmail accounts with the real log and the real `keys` process: creating, resetting passwords, closing and reopening.
+ * Webmail accounts with the real event log and the real `keys` process: creating, resetting passwords, closing and reopening.
  *
  * @story
  */
@@ -44,8 +44,8 @@ const asActor = () => {
   return meta({ ...origin, atMs: Date.now() });
 };
 const createAccount = (address: string, spoolId = 'gw.1.a'): Promise<WebmailAccount> => {
-  const mail = { spoolId, sender: 'alice@example.org', invitedUntil: null };
-  return openAccount(ports(), { address, suffix: '' }, PASSWORD_FORM, mail, {
+  const message = { spoolId, sender: 'alice@example.org', invitedUntil: null };
+  return openAccount(ports(), { address, suffix: '' }, PASSWORD_FORM, message, {
     ...asActor(),
     requestId: `webmail|${spoolId}|${address}`,
   });

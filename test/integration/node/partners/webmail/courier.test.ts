@@ -27,7 +27,7 @@ afterEach(() => Promise.all([gateway.remove(), server.remove()]));
 
 const waitUntil = (condition: () => boolean | Promise<boolean>): Promise<void> =>
   until(condition, TIMEOUT_MS, () => JSON.stringify([gateway.state(), gateway.posts(), server.posts.list()]));
-const problemOf = (name: string) =>
+const getProblem = (name: string) =>
   gateway.state().servers.find((entry) => entry.name === name)?.problem ?? null;
 
 describe('the courier', () => {
@@ -134,17 +134,17 @@ describe('a failing webmail server', () => {
     gateway.follow(route, { ...route, name: 'silent', port: silentPort }, impostor);
     server.write('a.1', 'a reply');
     await waitUntil(() => gateway.posts().length === 1);
-    await waitUntil(() => problemOf('stranger')?.kind === 'another');
-    await waitUntil(() => problemOf('silent')?.kind === 'away');
-    assert.equal(problemOf('healthy'), null);
+    await waitUntil(() => getProblem('stranger')?.kind === 'another');
+    await waitUntil(() => getProblem('silent')?.kind === 'away');
+    assert.equal(getProblem('healthy'), null);
   });
 
   it('is reported while it does not recognise the gateway, and no longer once it does', async () => {
     const route = await server.routeNamed('dmz');
     gateway.follow({ ...route, secret: 'x'.repeat(43) });
-    await waitUntil(() => problemOf('dmz')?.kind === 'unknown');
+    await waitUntil(() => getProblem('dmz')?.kind === 'unknown');
     gateway.follow(route);
-    await waitUntil(() => problemOf('dmz') === null && gateway.reconnected.includes('dmz'));
+    await waitUntil(() => getProblem('dmz') === null && gateway.reconnected.includes('dmz'));
     const { seenAtMs, counts } = gateway.state().servers[0] ?? assert.fail();
     assert.ok(seenAtMs !== null && counts?.mailboxes === 0);
   });

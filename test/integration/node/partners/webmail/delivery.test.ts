@@ -38,7 +38,7 @@ beforeEach(async () => {
   await waitUntilPaired();
 });
 afterEach(async () => {
-  for (const link of connections.splice(0)) link.drop();
+  for (const connection of connections.splice(0)) connection.drop();
   await Promise.all([gateway.remove(), server.remove()]);
 });
 
@@ -92,13 +92,13 @@ async function readSize(name: string): Promise<number | null> {
 
 describe('a message for a mailbox', () => {
   it('is stored in full at 50 MB, and only once if it is sent again', async () => {
-    const mail = buildFrame(buildDelivery('m.large'), randomBytes(LARGE_BYTES));
+    const frame = buildFrame(buildDelivery('m.large'), randomBytes(LARGE_BYTES));
     const connection = await openLink();
     assert.equal(
-      await deliver(connection, Readable.from([mail], { objectMode: false }), mail.length),
+      await deliver(connection, Readable.from([frame], { objectMode: false }), frame.length),
       'accepted 2.0.0',
     );
-    assert.equal(await deliver(connection, mail, mail.length), 'accepted 2.0.0');
+    assert.equal(await deliver(connection, frame, frame.length), 'accepted 2.0.0');
     assert.equal(await readSize('m.large'), LARGE_BYTES);
     assert.equal(server.store.counts.items, 1);
     assert.ok(
@@ -108,31 +108,31 @@ describe('a message for a mailbox', () => {
   });
 
   it('is not stored if the connection drops, and is stored when it is sent again', async () => {
-    const mail = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
+    const frame = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
     const first = await openLink();
     const half = Readable.from(
       (async function* () {
-        yield mail.subarray(0, mail.length / 2);
+        yield frame.subarray(0, frame.length / 2);
         first.drop();
       })(),
       { objectMode: false },
     );
-    assert.match(await deliver(first, half, mail.length), /^deferred/);
+    assert.match(await deliver(first, half, frame.length), /^deferred/);
     assert.equal(await readSize('m.1'), null);
-    assert.equal(await deliver(await openLink(), mail, mail.length), 'accepted 2.0.0');
+    assert.equal(await deliver(await openLink(), frame, frame.length), 'accepted 2.0.0');
     assert.equal(await readSize('m.1'), 3 * 1024 * 1024);
   });
 
   it('is reported as damaged, not as a dropped connection, if it cannot be read to its end', async () => {
-    const mail = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
+    const frame = buildFrame(buildDelivery('m.1'), randomBytes(3 * 1024 * 1024));
     const damaged = Readable.from(
       (function* () {
-        yield mail.subarray(0, mail.length / 2);
+        yield frame.subarray(0, frame.length / 2);
         throw new SealedFileError('changed');
       })(),
       { objectMode: false },
     );
-    const { termination } = await (await openLink()).deliver(TO_MIA, damaged, mail.length);
+    const { termination } = await (await openLink()).deliver(TO_MIA, damaged, frame.length);
     assert.equal(termination, 'unreadable');
     assert.equal(await readSize('m.1'), null);
   });
@@ -145,9 +145,9 @@ describe('a message for a mailbox', () => {
     route = await server.routeNamed('dmz');
     gateway.follow(route);
     await waitUntilPaired();
-    const mail = buildFrame(buildDelivery('m.1'), randomBytes(5 * 1024 * 1024));
-    const stream = Readable.from([mail], { objectMode: false });
-    assert.equal(await deliver(await openLink(), stream, mail.length), 'deferred 4.3.1');
+    const frame = buildFrame(buildDelivery('m.1'), randomBytes(5 * 1024 * 1024));
+    const stream = Readable.from([frame], { objectMode: false });
+    assert.equal(await deliver(await openLink(), stream, frame.length), 'deferred 4.3.1');
     await until(
       () => gateway.state().servers[0]?.problem?.kind === 'full',
       TIMEOUT_MS,
@@ -161,8 +161,8 @@ describe('a message for a mailbox', () => {
     const withNewKey = mailboxRecord(MAILBOX, { series: 2, changes: 2, publicKey: 'n'.repeat(43) });
     const connection = await openLink();
     for (const delivery of [{ ...buildDelivery('m.new'), record: withNewKey }, buildDelivery('m.old')]) {
-      const mail = buildFrame(delivery, Buffer.from('sealed'));
-      assert.equal(await deliver(connection, mail, mail.length), 'accepted 2.0.0');
+      const frame = buildFrame(delivery, Buffer.from('sealed'));
+      assert.equal(await deliver(connection, frame, frame.length), 'accepted 2.0.0');
     }
     assert.deepEqual(unreadable, ['m.old']);
     assert.deepEqual(
@@ -177,9 +177,9 @@ describe('a message for a mailbox', () => {
       /a different server answers at this address/,
     );
     const { certificate, key } = await createTlsIdentity('stranger', Date.now());
-    const mail = buildFrame(buildDelivery('m.1'), Buffer.from('x'));
+    const frame = buildFrame(buildDelivery('m.1'), Buffer.from('x'));
     const stranger = await openLink({ ...route, identity: { certificate, key } });
-    assert.equal(await deliver(stranger, mail, mail.length), 'deferred 4.7.0');
+    assert.equal(await deliver(stranger, frame, frame.length), 'deferred 4.7.0');
   });
 
   it('is deferred if its frame is invalid, and the server accepts the next message', async () => {
@@ -190,8 +190,8 @@ describe('a message for a mailbox', () => {
     ];
     for (const bytes of invalidFrames)
       assert.match(await deliver(await openLink(), bytes, bytes.length), /^deferred/);
-    const mail = buildFrame(buildDelivery('m.1'), Buffer.from('sealed'));
-    assert.equal(await deliver(await openLink(), mail, mail.length), 'accepted 2.0.0');
+    const frame = buildFrame(buildDelivery('m.1'), Buffer.from('sealed'));
+    assert.equal(await deliver(await openLink(), frame, frame.length), 'accepted 2.0.0');
     const row = (await server.store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
     assert.equal(readFileSync(server.store.filePath(MAILBOX, row), 'utf8'), 'sealed');
   });
@@ -200,11 +200,11 @@ describe('a message for a mailbox', () => {
 describe('the metadata that a gateway sends with a message', () => {
   it('is read in full, however the network fragments it', async () => {
     const sealed = randomBytes(300);
-    const mail = buildFrame(buildDelivery('m.1'), sealed);
+    const frame = buildFrame(buildDelivery('m.1'), sealed);
     await fc.assert(
-      fc.property(fc.array(fc.nat(mail.length), { maxLength: 8 }), async (cuts) => {
-        const offsets = [0, ...cuts.sort((a, b) => a - b), mail.length];
-        const pieces = offsets.slice(1).map((end, i) => mail.subarray(offsets[i], end));
+      fc.property(fc.array(fc.nat(frame.length), { maxLength: 8 }), async (cuts) => {
+        const offsets = [0, ...cuts.sort((a, b) => a - b), frame.length];
+        const pieces = offsets.slice(1).map((end, i) => frame.subarray(offsets[i], end));
         const { delivery, rest } = await readDelivery(Readable.from(pieces, { objectMode: false }));
         const chunks: Uint8Array[] = [];
         for await (const piece of rest) chunks.push(piece);

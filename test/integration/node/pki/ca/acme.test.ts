@@ -40,7 +40,7 @@ let issuer: ExternalIssuer;
 /** Slightly ahead, so that what OpenSSL issues meanwhile is already valid. */
 let nowMs = Date.now() + MINUTE_MS;
 const models = new ReadModels();
-const challengeMails: ChallengeMail[] = [];
+const challenges: ChallengeMail[] = [];
 
 async function waitForModels(): Promise<void> {
   for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
@@ -62,7 +62,10 @@ async function configureIssuer(change: Partial<ExternalIssuer> = {}): Promise<vo
 }
 
 before(async () => {
-  [gateway, server] = await Promise.all([scratchGateway(), acmeServer((mail) => challengeMails.push(mail))]);
+  [gateway, server] = await Promise.all([
+    scratchGateway(),
+    acmeServer((challenge) => challenges.push(challenge)),
+  ]);
   const data = Buffer.from(BINDING.macKey);
   const password = await gateway.ports.keys.sealToken({ purpose: 'server-password', data });
   const { url, trust } = server;
@@ -77,7 +80,7 @@ before(async () => {
   });
 });
 beforeEach(() => {
-  challengeMails.length = 0;
+  challenges.length = 0;
 });
 afterEach(() => {
   server.answerWith(null);
@@ -108,15 +111,15 @@ function requestCertificate(address: string, by = issuer): Promise<EnrolmentResu
 }
 
 /** What the pipeline does with the newest challenge. */
-async function replyToChallenge(spoolId = `mail-${challengeMails.length}`): Promise<string | null> {
-  const { from, to, subject } = challengeMails.at(-1)!;
+async function replyToChallenge(spoolId = `mail-${challenges.length}`): Promise<string | null> {
+  const { from, to, subject } = challenges.at(-1)!;
   const { ledger } = gateway.ports;
   const handler = createChallengeHandler({ models, waitForModels, ledger, node: 'two', nowMs: () => nowMs });
-  const mail = { address: to, from };
+  const envelope = { address: to, from };
   await waitForModels();
-  assert.ok(await handler.isExpected(mail));
+  assert.ok(await handler.isExpected(envelope));
   const response = await handler.respond({
-    ...mail,
+    ...envelope,
     token: subject.replace('ACME: ', ''),
     spoolId,
     problem: null,
@@ -128,7 +131,7 @@ async function replyToChallenge(spoolId = `mail-${challengeMails.length}`): Prom
 }
 
 async function pollUntilChallenges(address: string, challengeCount: number): Promise<void> {
-  while (challengeMails.length < challengeCount) {
+  while (challenges.length < challengeCount) {
     const result = await requestCertificate(address);
     assert.ok(result.kind === 'waits' && result.why === '', JSON.stringify(result));
     nowMs = Math.max(nowMs, result.askAtMs);
@@ -176,7 +179,7 @@ describe('an ACME CA', () => {
       polls += 1;
     }
     assert.ok(polls < 40, `${polls}`);
-    assert.equal(challengeMails.length, 1);
+    assert.equal(challenges.length, 1);
     await replyToChallenge();
     const answeredAt = nowMs;
     await pollUntil(ben, 'issued');
@@ -192,7 +195,7 @@ describe('an ACME CA', () => {
     await pollUntil(cleo, 'issued');
   });
 
-  it('still issues after repeated forgeries of its challenge email, which add only one event to the log', async () => {
+  it('still issues after repeated forgeries of its challenge email, which are recorded in only one event', async () => {
     const iris = 'iris@example.org';
     await requestCertificate(iris);
     await waitForModels();
@@ -205,9 +208,9 @@ describe('an ACME CA', () => {
       nowMs: () => nowMs,
     });
     const eventsBefore = (await gateway.events()).length;
-    const mail = { address: iris, from: challengeMails.at(-1)!.from, token: 'x'.repeat(22) };
+    const forgery = { address: iris, from: challenges.at(-1)!.from, token: 'x'.repeat(22) };
     for (const [index, problem] of ['bad signature', 'expired', 'bad signature', 'no signature'].entries())
-      assert.equal(await handler.respond({ ...mail, problem, spoolId: `forged-${index}` }), null);
+      assert.equal(await handler.respond({ ...forgery, problem, spoolId: `forged-${index}` }), null);
     assert.equal((await gateway.events()).length, eventsBefore + 1);
     assert.ok(await replyToChallenge());
     await pollUntil(iris, 'issued');
@@ -260,8 +263,8 @@ describe('a failing ACME CA', () => {
   });
 
   it('has its reason for rejecting an order reported, and gets a new order next time', async () => {
-    const refusal = { status: 403, type: 'rejectedIdentifier', detail: 'Not your domain' };
-    server.answerWith((resource) => (resource === 'order' ? refusal : null));
+    const rejection = { status: 403, type: 'rejectedIdentifier', detail: 'Not your domain' };
+    server.answerWith((resource) => (resource === 'order' ? rejection : null));
     assert.deepEqual(await requestCertificate('fay@example.org'), {
       kind: 'refused',
       why: 'Not your domain',
@@ -321,7 +324,7 @@ it('the directory URL is trimmed, and rejected unless it is HTTPS without creden
 describe('revocation by ACME', () => {
   it('is confirmed only if the CA has revoked the certificate', async () => {
     const rita = 'rita@example.org';
-    await pollUntilChallenges(rita, challengeMails.length + 1);
+    await pollUntilChallenges(rita, challenges.length + 1);
     await replyToChallenge();
     const issued = await pollUntil(rita, 'issued');
     assert.ok(issued.kind === 'issued');

@@ -39,16 +39,16 @@ import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 import { issueSampleProof } from '#test/support/node/pki/sample-proof.ts';
 
 const SESSIONS = 2;
-let soft: SoftHsm;
+let hsm: SoftHsm;
 let pool: SessionPool;
 let token: Token;
 let gateway: ScratchGateway;
 
 before(async () => {
-  soft = softHsm();
-  const { settings } = soft.makeToken('gateway-1');
+  hsm = softHsm();
+  const { settings } = hsm.makeToken('gateway-1');
   pool = createSessionPool(settings, SESSIONS);
-  const rejectedPins = createRejectedPinStore(join(soft.folder, 'refused'));
+  const rejectedPins = createRejectedPinStore(join(hsm.folder, 'refused'));
   const limits = { timeoutMs: 20_000, sessionsMax: SESSIONS, log: createProcessLog('test') };
   token = createHsmToken(pool, { pin: settings.pin, rejectedPins, ...limits });
   gateway = await scratchGateway(token);
@@ -59,7 +59,7 @@ before(async () => {
 after(async () => {
   await gateway.stop();
   await pool.stop();
-  soft.remove();
+  hsm.remove();
 });
 
 async function loadCertificate(sha256: string): Promise<X509Certificate> {
@@ -110,7 +110,7 @@ describe('a CA in an HSM', () => {
     const { keyId, certificate: sha256 } = user.smime.encryption;
     assert.equal(keyStream(keyId).startsWith('key/'), true);
     const certificate = await loadCertificate(sha256);
-    const [pem, plain, encrypted] = ['to.pem', 'plain', 'cms'].map((name) => join(soft.folder, name));
+    const [pem, plain, encrypted] = ['to.pem', 'plain', 'cms'].map((name) => join(hsm.folder, name));
     writeFileSync(pem!, new NodeCertificate(certificate.der).toString());
     writeFileSync(plain!, 'hello Bob');
     for (const padding of ['pkcs1', 'oaep']) {
@@ -147,12 +147,12 @@ describe('keys that another gateway has generated', () => {
   }
 
   it('get a local handle if the token has the same key, and are otherwise searched for again after a delay', async () => {
-    const shared = await token.generate({ id: 'shared', algorithm: curve });
-    await recordKeyOfOtherGateway('shared', shared.publicKey);
+    const commonKey = await token.generate({ id: 'shared', algorithm: curve });
+    await recordKeyOfOtherGateway('shared', commonKey.publicKey);
     await token.generate({ id: 'namesake', algorithm: curve });
     const other = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey;
     await recordKeyOfOtherGateway('namesake', other.export({ type: 'spki', format: 'der' }));
-    await recordKeyOfOtherGateway('elsewhere', shared.publicKey);
+    await recordKeyOfOtherGateway('elsewhere', commonKey.publicKey);
 
     const ownKeys = new OwnKeysProjection();
     const updateProjection = async (): Promise<void> => {
@@ -174,7 +174,7 @@ describe('keys that another gateway has generated', () => {
     await updateProjection();
     assert.deepEqual(await reconciler.check('due'), { added: 1, lacking: 2, withdrawn: 0 });
     await updateProjection();
-    assert.equal(ownKeys.get('shared')?.facts.resident?.['gateway-1'], shared.uri);
+    assert.equal(ownKeys.get('shared')?.facts.resident?.['gateway-1'], commonKey.uri);
     assert.deepEqual(Object.keys(ownKeys.get('namesake')?.facts.resident ?? {}), ['gateway-2']);
 
     const listKeysCheckedAfter = async (ms: number, which: 'due' | 'all' = 'due'): Promise<string[]> => {

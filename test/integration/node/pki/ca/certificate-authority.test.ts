@@ -1,5 +1,5 @@
 /**
- * The built-in CA, with the real log and the real `keys` process.
+ * The built-in CA, with the real event log and the real `keys` process.
  *
  * @story
  */
@@ -36,10 +36,10 @@ before(async () => {
 });
 after(() => gateway.stop());
 
-const authority = () => createCertificateAuthority(gateway.ports, SETTINGS);
+const ca = () => createCertificateAuthority(gateway.ports, SETTINGS);
 
 async function enrolUser(address: string, atMs = AT): Promise<SmimeKeys> {
-  const result = await authority().enrol({ address, name: 'Someone' }, meta({ atMs }));
+  const result = await ca().enrol({ address, name: 'Someone' }, meta({ atMs }));
   assert.equal(result.kind, 'done', result.kind === 'refused' ? result.refusal : '');
   return result.kind === 'done' ? result.smime : assert.fail();
 }
@@ -54,18 +54,18 @@ async function loadCertificate(sha256: string): Promise<X509Certificate> {
 
 const readRoot = async () => (await readCa(gateway.ports)) ?? assert.fail('no root');
 const readIssuingCa = async () =>
-  (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail('no authority');
+  (await findIssuingCa(gateway.ports, 'people')) ?? assert.fail('no issuing CA');
 
 describe('the built-in CA', () => {
   it('creates one root and two issuing CAs with their first CRLs, even if several callers start at once', async () => {
-    const results = await Promise.all([1, 2, 3].map(() => authority().ensure(meta())));
+    const results = await Promise.all([1, 2, 3].map(() => ca().ensure(meta())));
     assert.equal(new Set(results.map(({ facts }) => facts.sha256)).size, 1);
     const kinds = await gateway.kinds();
     const counts = { AuthorityCreated: 3, TrustAnchorAdded: 1, KeyGenerated: 3, CrlIssued: 3 };
     for (const [kind, eventCount] of Object.entries(counts)) {
       assert.equal(kinds.filter((k) => k === kind).length, eventCount, kind);
     }
-    const again = await authority().ensure(meta());
+    const again = await ca().ensure(meta());
     assert.equal(again.facts.sha256, results[0]!.facts.sha256);
     assert.equal((await gateway.kinds()).length, kinds.length);
   });
@@ -76,7 +76,7 @@ describe('the built-in CA', () => {
     const { certificate: root } = await readRoot();
     const { certificate: intermediate, state } = await readIssuingCa();
     const verifiedCrl =
-      toVerifiedCrl(readCrl(latestCrl(state)!), intermediate) ?? assert.fail('not by the authority');
+      toVerifiedCrl(readCrl(latestCrl(state)!), intermediate) ?? assert.fail('not signed by the issuing CA');
     for (const usage of ['sign', 'encrypt'] as const) {
       const entryForUsage = usage === 'sign' ? smime.signature : smime.encryption;
       const leaf = await loadCertificate(entryForUsage.certificate);
@@ -97,7 +97,7 @@ describe('the built-in CA', () => {
       );
       assert.equal(key.status === 'active' && key.facts.usage, usage);
     }
-    const tbs = Buffer.from('a mail');
+    const tbs = Buffer.from('a message');
     const signature = await gateway.ports.keys.sign({
       keyId: smime.signature.keyId,
       scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' },
@@ -114,9 +114,10 @@ describe('the built-in CA', () => {
   });
 
   it('enrols a user only once, despite concurrent requests here and on another gateway', async () => {
-    const here = authority();
-    const there = authority();
-    const enrolBob = (ca: typeof here) => ca.enrol({ address: 'Bob@example.org', name: '' }, meta());
+    const here = ca();
+    const there = ca();
+    const enrolBob = (gatewayCa: typeof here) =>
+      gatewayCa.enrol({ address: 'Bob@example.org', name: '' }, meta());
     const results = await Promise.all([
       enrolBob(here),
       enrolBob(here),
@@ -134,9 +135,9 @@ describe('the built-in CA', () => {
   });
 
   it('enrols nobody outside our mail domains, and nobody with an invalid name', async () => {
-    const result = await authority().enrol({ address: 'eve@partner.example', name: '' }, meta());
+    const result = await ca().enrol({ address: 'eve@partner.example', name: '' }, meta());
     assert.deepEqual(result, { kind: 'refused', refusal: 'not-our-domain' });
-    const withInvalidName = await authority().enrol({ address: 'x@example.org', name: 'a\r\nb' }, meta());
+    const withInvalidName = await ca().enrol({ address: 'x@example.org', name: 'a\r\nb' }, meta());
     assert.deepEqual(withInvalidName, { kind: 'refused', refusal: 'malformed-name' });
   });
 
@@ -157,13 +158,13 @@ describe('the built-in CA', () => {
   });
 
   it('lists a revoked certificate on the CRL at once, and issues the user a new one', async () => {
-    const before = await enrolUser('frank@example.org');
+    const original = await enrolUser('frank@example.org');
     const crlNumberBefore = (await readIssuingCa()).state.crl!.number;
-    const revoke = () => authority().revoke(before.signature.certificate, 'keyCompromise', meta());
+    const revoke = () => ca().revoke(original.signature.certificate, 'keyCompromise', meta());
     assert.deepEqual(await revoke(), { kind: 'done' });
     const { state, certificate: intermediate } = await readIssuingCa();
     assert.equal(state.crl!.number, crlNumberBefore + 1);
-    const leaf = await loadCertificate(before.signature.certificate);
+    const leaf = await loadCertificate(original.signature.certificate);
     const crl = readCrl(latestCrl(state)!);
     const entry = crl.find(leaf);
     assert.equal(entry?.kind === 'revoked' && entry.reason, 'keyCompromise');
@@ -174,12 +175,12 @@ describe('the built-in CA', () => {
     const eventCount = (await gateway.events()).length;
     assert.deepEqual(await revoke(), { kind: 'done' });
     assert.equal((await gateway.events()).length, eventCount);
-    const after = await enrolUser('frank@example.org');
-    assert.notEqual(after.signature.certificate, before.signature.certificate);
+    const replacement = await enrolUser('frank@example.org');
+    assert.notEqual(replacement.signature.certificate, original.signature.certificate);
   });
 
   it('refuses to revoke an unknown certificate', async () => {
-    assert.deepEqual(await authority().revoke('00', 'superseded', meta()), {
+    assert.deepEqual(await ca().revoke('00', 'superseded', meta()), {
       kind: 'refused',
       refusal: 'unknown',
     });
@@ -188,10 +189,10 @@ describe('the built-in CA', () => {
   it('renews the CRL before it expires, even under the same request ID', async () => {
     const sameRequest = { requestId: 'hourly' };
     const { crl } = (await readIssuingCa()).state;
-    assert.equal(await authority().ensureCrl(meta(sameRequest)), false);
-    assert.equal(await authority().ensureCrl(meta({ ...sameRequest, atMs: AT + 4 * DAY_MS })), true);
-    assert.equal(await authority().ensureCrl(meta({ ...sameRequest, atMs: AT + 4 * DAY_MS })), false);
-    assert.equal(await authority().ensureCrl(meta({ ...sameRequest, atMs: AT + 8 * DAY_MS })), true);
+    assert.equal(await ca().ensureCrl(meta(sameRequest)), false);
+    assert.equal(await ca().ensureCrl(meta({ ...sameRequest, atMs: AT + 4 * DAY_MS })), true);
+    assert.equal(await ca().ensureCrl(meta({ ...sameRequest, atMs: AT + 4 * DAY_MS })), false);
+    assert.equal(await ca().ensureCrl(meta({ ...sameRequest, atMs: AT + 8 * DAY_MS })), true);
     assert.equal((await readIssuingCa()).state.crl!.number, crl!.number + 2);
   });
 
@@ -221,8 +222,8 @@ describe('an enrolment whose append to the event log fails', () => {
         return done;
       },
     };
-    const ca = createCertificateAuthority({ ledger: lossyLedger, keys }, SETTINGS);
-    const result = await ca.enrol({ address: 'gina@example.org', name: 'Gina' }, meta());
+    const lossyCa = createCertificateAuthority({ ledger: lossyLedger, keys }, SETTINGS);
+    const result = await lossyCa.enrol({ address: 'gina@example.org', name: 'Gina' }, meta());
     assert.equal(result.kind, 'done');
     assert.ok(appendCount >= 2);
     const stored = await ledger.readStream(userStream('gina@example.org'));
@@ -236,8 +237,10 @@ describe('an enrolment whose append to the event log fails', () => {
         throw new LogError('no-quorum', 'cut off');
       },
     };
-    const ca = createCertificateAuthority({ ledger: withoutQuorum, keys }, SETTINGS);
-    await assert.rejects(ca.enrol({ address: 'hugo@example.org', name: '' }, meta()), { code: 'no-quorum' });
+    const isolatedCa = createCertificateAuthority({ ledger: withoutQuorum, keys }, SETTINGS);
+    await assert.rejects(isolatedCa.enrol({ address: 'hugo@example.org', name: '' }, meta()), {
+      code: 'no-quorum',
+    });
     assert.equal((await ledger.readStream(userStream('hugo@example.org'))).length, 0);
     assert.equal(
       (await enrolUser('hugo@example.org')).signature.keyId.length,

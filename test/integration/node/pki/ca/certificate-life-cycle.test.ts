@@ -36,7 +36,7 @@ const models = new ReadModels();
 let gateway: ScratchGateway;
 let first: X509Certificate;
 let second: X509Certificate;
-let oldMail: Buffer;
+let oldMessage: Buffer;
 
 before(async () => {
   gateway = await scratchGateway();
@@ -103,8 +103,8 @@ describe("a user's certificate", () => {
     assert.ok(first.notBeforeMs <= AT);
     assert.ok(first.notAfterMs > AT + 700 * DAY_MS);
     assert.equal(await verifyWithOpenssl(first, AT), 'OK');
-    oldMail = encryptTo(first, 'the first message');
-    assert.match(await decrypt(oldMail), /the first message/);
+    oldMessage = encryptTo(first, 'the first message');
+    assert.match(await decrypt(oldMessage), /the first message/);
   });
 
   it('is reused for later messages', async () => {
@@ -144,7 +144,7 @@ describe("a user's certificate", () => {
 
   it('still decrypts old messages two years after it has expired', async () => {
     await certificateAt(first.notAfterMs + 730 * DAY_MS);
-    assert.match(await decrypt(oldMail), /the first message/);
+    assert.match(await decrypt(oldMessage), /the first message/);
     assert.match(await decrypt(encryptTo(second, 'late')), /late/);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * The company key and its certifications, with a real log and a real `keys` process, checked by GnuPG.
+ * The company key and its certifications, with a real event log and a real `keys` process, checked by GnuPG.
  *
  * @story
  */

@@ -119,9 +119,9 @@ describe('a certificate from EST', () => {
       describeCsr(lastRequest().request),
       /Subject: O = Est Ltd, CN = Somebody\n[\s\S]*email:alice@example\.org/,
     );
-    const publicKeyOf = (request: Buffer) =>
+    const readPublicKey = (request: Buffer) =>
       server.run(['req', '-inform', 'DER', '-noout', '-pubkey'], request);
-    assert.notDeepEqual(publicKeyOf(lastRequest().request), publicKeyOf(first!.request));
+    assert.notDeepEqual(readPublicKey(lastRequest().request), readPublicKey(first!.request));
   });
 
   it('is requested by initial enrolment if the old key was retired, because that key may be lost', async () => {
@@ -224,7 +224,7 @@ describe('a CA that is misconfigured or unavailable', () => {
     assert.match(await getDelayReason({}), /HTTP status 503/);
   });
 
-  it('can be asked again at once, with the existing key', async () => {
+  it('can be retried at once, with the existing key', async () => {
     const countKeys = () => models.ownKeys.listByAddress('carl@example.org').length;
     await waitForModels();
     assert.equal(countKeys(), 1);

@@ -137,9 +137,9 @@ const retireUser = (name: string, to: string | null = null) =>
 
 /** As the first signed message does. */
 async function enrolSenders(...names: string[]): Promise<void> {
-  const authority = createCertificateAuthority(ports, settings);
+  const ca = createCertificateAuthority(ports, settings);
   for (const name of names)
-    await authority.enrol(
+    await ca.enrol(
       { address: toAddress(name), name: '', isOnDemand: true },
       { ...metaNow(), actor: 'node/one' },
     );
@@ -315,7 +315,7 @@ describe('orders at an external CA', () => {
     assert.deepEqual(await runJobs(), ['ben']);
   });
 
-  it("are held up for only a day by one user's request that keeps failing", async () => {
+  it("are delayed for only a day by one user's request that keeps failing", async () => {
     await enrolSenders('ann', 'ben');
     await connect();
     server.intercept = ({ body }) => (body.includes(toAddress('ann')) ? { status: 500 } : null);
@@ -325,7 +325,7 @@ describe('orders at an external CA', () => {
     assert.deepEqual(await alertCodes(), ['ca-orders-failed']);
   });
 
-  it('raise an alert while the CA leaves them pending for more than a day, and hold up no others', async () => {
+  it('raise an alert while the CA leaves them pending for more than a day, and delay no others', async () => {
     server.needsApproval = true;
     await enrolSenders('ann');
     await connect();
@@ -452,7 +452,7 @@ describe('revocation at the CA', () => {
       assert.deepEqual(await alertCodes(), ['ca-revocation-failed']);
     });
 
-    it('is not held up by a certificate for which it keeps failing', async () => {
+    it('is not blocked by a certificate for which it keeps failing', async () => {
       const { serial } = listOrders()[0]!.certificate!;
       server.intercept = ({ url }) => (url.pathname.endsWith(serial) ? { status: 500 } : null);
       await runJobs();

@@ -1,4 +1,4 @@
-/** A CRL that is too long for an event is rebuilt from the log byte for byte, and OpenSSL verifies it. */
+/** A CRL that is too long for an event is rebuilt from the event log byte for byte, and OpenSSL verifies it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
@@ -51,7 +51,7 @@ before(async () => {
 after(() => gateway?.stop());
 
 describe('a CRL of twenty thousand certificates', () => {
-  it('is issued, and takes little space in the log', async () => {
+  it('is issued, and takes little space in the event log', async () => {
     assert.equal(await ca().ensureCrl(meta()), true);
     const event = (await gateway.events()).findLast(({ kind }) => kind === 'CrlIssued');
     assert.ok(event!.payload.length < 1_000);

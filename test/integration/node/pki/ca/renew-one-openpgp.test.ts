@@ -52,7 +52,7 @@ const readRecord = async (keyId: string): Promise<KeyRecord> =>
   foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
 
 async function decrypt(message: Uint8Array, ownKeys: readonly OwnKey[]): Promise<string> {
-  const opening = await decryptOpenPgp({
+  const result = await decryptOpenPgp({
     message,
     ownKeys,
     keys: gateway.ports.keys,
@@ -60,7 +60,7 @@ async function decrypt(message: Uint8Array, ownKeys: readonly OwnKey[]): Promise
     budget: { remainingBytes: 1_000_000 },
     atMs: Date.now(),
   });
-  return opening.kind === 'opened' ? Buffer.from(opening.content).toString() : JSON.stringify(opening.layers);
+  return result.kind === 'opened' ? Buffer.from(result.content).toString() : JSON.stringify(result.layers);
 }
 
 /** The key IDs that a message is encrypted to. */
@@ -87,7 +87,7 @@ describe('a renewed OpenPGP key', () => {
     const former = await readCurrentKey(ALICE);
     gpg.mustRun(['--import'], former.publicKey);
     const encrypt = (text: string): Buffer => gpg.mustRun(['--encrypt', '--recipient', ALICE], text);
-    const oldMail = encrypt('before');
+    const oldMessage = encrypt('before');
 
     assert.equal(await renewOpenPgpKey(gateway.ports, [former.keyId], metaNow()), true);
     const renewed = await readCurrentKey(ALICE);
@@ -98,17 +98,17 @@ describe('a renewed OpenPGP key', () => {
       listSubkeyRows().map(([, validity]) => (validity === 'r' ? 'revoked' : 'good')),
       ['revoked', 'good'],
     );
-    const newMail = encrypt('after');
-    assert.deepEqual(getRecipients(newMail), [listSubkeyRows()[1]?.[4]]);
-    assert.notDeepEqual(getRecipients(oldMail), getRecipients(newMail));
+    const newMessage = encrypt('after');
+    assert.deepEqual(getRecipients(newMessage), [listSubkeyRows()[1]?.[4]]);
+    assert.notDeepEqual(getRecipients(oldMessage), getRecipients(newMessage));
 
-    assert.equal(await decrypt(newMail, [renewed]), 'after');
-    assert.equal(await decrypt(oldMail, [renewed]), 'before');
-    assert.match(await decrypt(newMail, [former]), /no-key/);
+    assert.equal(await decrypt(newMessage, [renewed]), 'after');
+    assert.equal(await decrypt(oldMessage, [renewed]), 'before');
+    assert.match(await decrypt(newMessage, [former]), /no-key/);
 
     const copy = gpg.file('renewed.pgp', renewed.publicKey);
     const bySq = mustRun('sq', ['encrypt', '--recipient-cert', copy], 'by sq');
-    assert.deepEqual(getRecipients(bySq), getRecipients(newMail));
+    assert.deepEqual(getRecipients(bySq), getRecipients(newMessage));
     assert.equal(await decrypt(bySq, [renewed]), 'by sq');
   });
 

@@ -83,7 +83,7 @@ describe('a server of the gateway', () => {
     assert.ok((reported[1]?.validToDate.getTime() ?? 0) > AT + 140 * DAY_MS);
   });
 
-  it('gets only a limited number per day, however often it asks', async () => {
+  it('gets only a limited number per day, however often it requests one', async () => {
     const issuedBefore = await countIssued();
     nowMs = AT + 70 * DAY_MS;
     for (let round = 0; round < CERTIFICATES_PER_DAY_MAX; round++) {
@@ -125,7 +125,7 @@ describe('a server of the gateway', () => {
   });
 
   it('gets no certificate for a wildcard, an IP address or an invalid host name', async () => {
-    const rootCa = (await readCa(gateway.ports)) ?? assert.fail('no authority');
+    const rootCa = (await readCa(gateway.ports)) ?? assert.fail('no root CA');
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     const request = {
       issuer: rootCa.certificate,

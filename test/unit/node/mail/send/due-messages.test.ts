@@ -29,9 +29,9 @@ const buildMessage = (overrides: Partial<DeferredMessage>): DeferredMessage => (
   ...overrides,
 });
 
-function createQueue(mails: Record<string, Partial<DeferredMessage>>) {
+function createQueue(messages: Record<string, Partial<DeferredMessage>>) {
   const waiting = new CountingMap(
-    Object.entries(mails).map(([id, overrides]) => [id, buildMessage(overrides)]),
+    Object.entries(messages).map(([id, overrides]) => [id, buildMessage(overrides)]),
   );
   const destination = { spec: { key: 'there' }, suspendedUntilMs: 0, isFull: false };
   const destinations = { find: () => destination as Destination };

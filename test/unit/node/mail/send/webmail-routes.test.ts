@@ -15,14 +15,19 @@ import type { WebmailFile } from '#node/storage/queue/webmail-state.ts';
 import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 
-const END_MS = 90_000;
+const EXPIRES_AT_MS = 90_000;
 const headerFor = (server: string): QueueHeader =>
   ({
     v: 1,
     queueId: 'mail',
     kind: 'mail',
     createdAtMs: 0,
-    webmail: { server, delivery: { item: { expiresAtMs: END_MS } }, headerBytes: 0, beside: ['mail.two'] },
+    webmail: {
+      server,
+      delivery: { item: { expiresAtMs: EXPIRES_AT_MS } },
+      headerBytes: 0,
+      beside: ['mail.two'],
+    },
   }) as unknown as QueueHeader;
 
 describe('the route of a message for a mailbox', () => {
@@ -83,10 +88,10 @@ describe('a notification that is queued after a delivery to a mailbox', () => {
   it('gets its full queue lifetime, however long that delivery took', async () => {
     const queued: QueueHeader[] = [];
     const ports = {
-      enqueueFollowUps: async (mails: readonly FollowUpMessage[]) =>
-        void queued.push(...mails.map(({ header }) => header)),
+      enqueueFollowUps: async (messages: readonly FollowUpMessage[]) =>
+        void queued.push(...messages.map(({ header }) => header)),
       progress: { notify() {} },
-      now: () => END_MS,
+      now: () => EXPIRES_AT_MS,
       log: createProcessLog('test'),
     };
     const then = [{ header: { ...headerFor('one'), queueId: 'notification' }, mail: '' }];
@@ -96,7 +101,7 @@ describe('a notification that is queued after a delivery to a mailbox', () => {
     );
     assert.deepEqual(
       queued.map(({ queueId, createdAtMs }) => ({ queueId, createdAtMs })),
-      [{ queueId: 'notification', createdAtMs: END_MS }],
+      [{ queueId: 'notification', createdAtMs: EXPIRES_AT_MS }],
     );
   });
 });
@@ -109,7 +114,7 @@ describe('the delay of a message for a mailbox', () => {
   it('is treated as that of an expiring extra copy once another server has the message, also after a restart', () => {
     const redundant = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
     assert.equal(redundant.kind, 'copy');
-    assert.equal(redundant.expiresAtMs, END_MS);
-    assert.equal(asRedundantCopy(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');
+    assert.equal(redundant.expiresAtMs, EXPIRES_AT_MS);
+    assert.equal(asRedundantCopy(headerFor('one'), { expiresAtMs: EXPIRES_AT_MS }, () => false).kind, 'copy');
   });
 });

@@ -55,14 +55,20 @@ async function deliver(t: TestContext, delivery: Delivery): Promise<string> {
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
   const authResults = isChecked ? { words: { dkim: signer ? 'pass' : 'none' } } : null;
-  const mail = { entity: parsed.value, octets, from, authResults, header: { session: { zone: 'outside' } } };
+  const classified = {
+    entity: parsed.value,
+    octets,
+    from,
+    authResults,
+    header: { session: { zone: 'outside' } },
+  };
   const response = isDnsDown
     ? { kind: 'failed', detail: 'timeout' }
     : { kind: 'ok', records: [[DKIM_RECORD]] };
   const fetch = { resolveRecords: async () => response } as unknown as FetchPort;
   const layout = createLayout(t);
   await storeTlsReport(
-    mail as ClassifiedMail,
+    classified as ClassifiedMail,
     { findAlignedSignature: (message, address) => findAlignedSignature(message, address, fetch) },
     layout,
     NOW_MS,

@@ -351,7 +351,7 @@ describe('sending from Outlook', () => {
   });
 
   for (const state of ['down', 'silent'] as const) {
-    it(`is not held up by a gateway that is ${state}, even for a reopened draft`, async (t) => {
+    it(`is not blocked by a gateway that is ${state}, even for a reopened draft`, async (t) => {
       const { draft, gateway, change, click, send, header } = composeSignedIn(WITH_KEY);
       await change();
       gateway.state = state;
@@ -366,7 +366,7 @@ describe('sending from Outlook', () => {
     });
   }
 
-  it('is not held up if Outlook does not respond', async (t) => {
+  it('is not blocked if Outlook does not respond', async (t) => {
     const { outlook, change, send } = composeSignedIn(WITH_KEY);
     outlook.hanging = ['internetHeaders.getAsync'];
     assert.deepEqual(await completesInTime(t, send), ALLOW);

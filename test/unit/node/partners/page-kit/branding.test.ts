@@ -168,7 +168,7 @@ describe('a logo on screen', () => {
 describe('the branding of a webmail page', () => {
   const basicBranding = { organisation: 'Basic', colour: '#000000', logo: null, footer: '' };
   const site = { colour: '#111111', logo: null, footers: { en: 'By {company}', de: '', nl: '', fr: '' } };
-  const shared = {
+  const settings = {
     url: 'https://mail.a.example/',
     looks: { en: basicBranding, de: basicBranding, nl: basicBranding, fr: basicBranding },
     domains: ['a.example', 'b.example', 'kern.example'],
@@ -180,19 +180,19 @@ describe('the branding of a webmail page', () => {
 
   it("is the sender's, else the host's, else the default", () => {
     const footer = (host: string, domain?: string) =>
-      selectBranding(shared, { language: 'en', host, domain }).footer;
+      selectBranding(settings, { language: 'en', host, domain }).footer;
     assert.equal(footer('secure.kern.example', 'ann@b.example'), 'By b.example');
     assert.equal(footer('Secure.Kern.example:443'), 'By Kern');
     for (const host of ['mail.a.example', 'unknown.example', '', '['])
       assert.equal(footer(host), 'By a.example');
     assert.equal(
-      selectBranding({ ...shared, sites: undefined }, { language: 'en', domain: 'kern.example' }),
+      selectBranding({ ...settings, sites: undefined }, { language: 'en', domain: 'kern.example' }),
       basicBranding,
     );
   });
 
   it('trusts neither the Host field nor a display name', () => {
-    assert.equal(siteUrlForHost(shared, 'unknown.example'), shared.url);
-    assert.equal(findOwnDomain(shared, '"x@kern.example" <ann@B.example>'), 'b.example');
+    assert.equal(siteUrlForHost(settings, 'unknown.example'), settings.url);
+    assert.equal(findOwnDomain(settings, '"x@kern.example" <ann@B.example>'), 'b.example');
   });
 });

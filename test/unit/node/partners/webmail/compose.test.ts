@@ -73,9 +73,9 @@ describe('the recipients available to an external user', () => {
 
   it('are those in Reply-To, if they belong to the organisation', () => {
     const replyTo = ['Bob@example.org', 'eve@elsewhere.example'];
-    const all = createInitialForm('all', 'm.1', header, owner, replyTo);
-    assert.deepEqual(all.to, ['Bob@example.org']);
-    assert.deepEqual(all.cc, ['Dora@law.example']);
+    const replyAll = createInitialForm('all', 'm.1', header, owner, replyTo);
+    assert.deepEqual(replyAll.to, ['Bob@example.org']);
+    assert.deepEqual(replyAll.cc, ['Dora@law.example']);
     assert.deepEqual(createInitialForm('answer', 'm.1', header, owner, replyTo.slice(1)).to, [
       'alice@example.org',
     ]);

@@ -146,7 +146,7 @@ describe('the message timers', () => {
     assert.ok(!existsSync(store.filePath(MAILBOX, { name: 'm.one', version: 1 })));
   });
 
-  it('delete a withdrawn message at once, and give the same finding when asked again', async () => {
+  it('delete a withdrawn message at once, and give the same finding for a repeated request', async () => {
     await putMessage('m.read', { readAtMs: 5 });
     await putMessage('m.unread');
     await putMessage('m.deleted', { goneAtMs: 5 });

@@ -99,11 +99,11 @@ describe('the list of upcoming expiries', () => {
 
   it('omits a revoked CA and its CRL', (t) => {
     const models = new ReadModels();
-    const authority = (sha256: string) => ({
+    const buildCa = (sha256: string) => ({
       facts: { sha256, subject: sha256, ...expiringIn(50) },
       crl: { nextUpdate: NOW + DAY_MS },
     });
-    t.mock.method(models.cas, 'listActive', () => ['revoked', 'known'].map(authority));
+    t.mock.method(models.cas, 'listActive', () => ['revoked', 'known'].map(buildCa));
     t.mock.method(models.certificates, 'get', (status: string) => ({ status }));
     const root = '/no-such-data-folder';
     const rows = listExpiries(
@@ -148,7 +148,7 @@ describe('the list of upcoming expiries', () => {
   });
 
   it('includes the TLS certificates that this gateway generates for itself', (t) => {
-    const root = mkdtempSync(join(tmpdir(), 'sealgate-endings-'));
+    const root = mkdtempSync(join(tmpdir(), 'sealgate-expiries-'));
     t.after(() => rmSync(root, { recursive: true, force: true }));
     const layout = dataLayout(root);
     const { certificate } = makeCertificate({ notAfter: NOW + 5 * DAY_MS });

@@ -36,14 +36,14 @@ const LOOPBACK = '127.0.0.1';
 
 interface DialSetup {
   readonly blockLocalAddresses?: boolean;
-  readonly avoid?: string[];
+  readonly excludedServers?: string[];
   readonly policy?: StsPolicy;
-  readonly own?: OwnHost;
+  readonly ownHost?: OwnHost;
   readonly source?: SourceAddressOptions;
 }
 
 async function dialTo(domain: string, records: Records, port: number, setup: DialSetup = {}) {
-  const { blockLocalAddresses = false, avoid: excludedServers = [], policy, own: ownHost, source } = setup;
+  const { blockLocalAddresses = false, excludedServers = [], policy, ownHost, source } = setup;
   const policies = policy ? { getPolicy: async () => policy } : null;
   const dial: Dial = createDial(
     { resolveRecords: fakeResolver(records), blockLocalAddresses, policies, dns: null, ownHost },
@@ -87,7 +87,8 @@ describe('without a row in the mailer table', () => {
     const both = { ...records, 'A a.example': [LOOPBACK] };
     assert.equal((await dialTo('o.example', both, port)).hostname, 'a.example');
     assert.equal(
-      (await expectDialError('o.example', both, port, { avoid: [`[${LOOPBACK}]:${port}`] })).outcome,
+      (await expectDialError('o.example', both, port, { excludedServers: [`[${LOOPBACK}]:${port}`] }))
+        .outcome,
       'deferred',
     );
   });
@@ -180,10 +181,10 @@ describe('an MX that is the gateway itself', () => {
       [byAddress, { 'A o.example': [LOOPBACK] }],
       [byName, { 'MX o.example': mxRecords(['gateway.example', 10], ['b.example', 20]) }],
     ];
-    for (const [own, records] of cases) {
+    for (const [ownHost, records] of cases) {
       for (const blockLocalAddresses of [true, false]) {
         const result = await expectDialError('o.example', { ...hosts, ...records }, hop.port, {
-          own,
+          ownHost,
           blockLocalAddresses,
         });
         assert.equal(result.outcome, 'deferred', JSON.stringify(records));
@@ -192,7 +193,10 @@ describe('an MX that is the gateway itself', () => {
     }
     assert.equal(hop.sessions + backup.sessions, 0);
     const asBackup = { ...hosts, 'MX o.example': mxRecords(['b.example', 5], ['gateway.example', 10]) };
-    assert.equal((await dialTo('o.example', asBackup, hop.port, { own: byAddress })).hostname, 'b.example');
+    assert.equal(
+      (await dialTo('o.example', asBackup, hop.port, { ownHost: byAddress })).hostname,
+      'b.example',
+    );
   });
 });
 

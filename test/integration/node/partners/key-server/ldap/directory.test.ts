@@ -44,7 +44,7 @@ const ldapsearch = (...args: string[]): Promise<ProgramResult> =>
 /** The addresses of the entries that a filter finds, under any base. */
 async function searchAddresses(filter: string, base = ''): Promise<string[]> {
   const { output } = await ldapsearch('-b', base, filter, 'mail');
-  return [...output.matchAll(/^mail: (.*)$/gm)].map(([, mail]) => mail as string);
+  return [...output.matchAll(/^mail: (.*)$/gm)].map(([, address]) => address as string);
 }
 
 describe('the directory', () => {
