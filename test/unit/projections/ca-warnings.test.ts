@@ -16,7 +16,7 @@ function warningsFor(
     isIssuing?: true;
   })[]
 ): string[] {
-  const authorities = cas.map(
+  const activeCas = cas.map(
     ({ daysLeft = 5000, crlDaysLeft = 6, isSubordinate, isIssuing: _, ...state }, index): ActiveCa => {
       const facts = {
         authorityId: `a${index}`,
@@ -36,7 +36,7 @@ function warningsFor(
     ...issuingDecider.initialState,
     people: `a${cas.findIndex(({ isIssuing }) => isIssuing)}`,
   };
-  return listCaWarnings({ listActive: () => authorities, issuing }, NOW).map(
+  return listCaWarnings({ listActive: () => activeCas, issuing }, NOW).map(
     (warning) => `${warning.name} ${warning.code}`,
   );
 }

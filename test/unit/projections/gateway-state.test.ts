@@ -29,7 +29,7 @@ const stateAfter = (...testEvents: TestEvent[]): GatewayState =>
 const stateDifference = (before: GatewayState, after: GatewayState) =>
   STATE_SECTIONS.flatMap((section) => diffSection(section, before[section], after[section]));
 
-const operator: TestEvent = {
+const operatorAdded: TestEvent = {
   operator: 'otto',
   event: {
     type: 'OperatorAdded',
@@ -43,13 +43,13 @@ const operator: TestEvent = {
 };
 
 const NODE_CA = { series: 1, certificate: 'Z3c' };
-const NODE_AUTHORITIES = { gateway: NODE_CA, peer: NODE_CA, client: NODE_CA };
+const NODE_CAS = { gateway: NODE_CA, peer: NODE_CA, client: NODE_CA };
 const NODE_ADDRESSES = { peerAddress: 'gw:2528', etcdClient: 'https://gw:2379', etcdPeer: 'https://gw:2380' };
 
 const SEALED = { v: 1, subject: 's', nonce: 'bm9uY2U', ciphertext: 'Y2lwaGVy' } as const;
 
 /** One of everything, so that every kind of row appears. */
-const everything: TestEvent[] = [
+const sampleEvents: TestEvent[] = [
   {
     cluster: true,
     event: {
@@ -57,7 +57,7 @@ const everything: TestEvent[] = [
       clusterId: 'c',
       generation: 1,
       founder: 'gw',
-      authorities: NODE_AUTHORITIES,
+      authorities: NODE_CAS,
       at: 1,
     },
   },
@@ -217,7 +217,7 @@ const everything: TestEvent[] = [
     mailChecks: true,
     event: { type: 'MailChecksChosen', listeners: ['outside'], seals: true, sealer: 'example.org', at: 23 },
   },
-  operator,
+  operatorAdded,
   {
     pdfPair: 'a@x.example/b@y.example',
     event: {
@@ -417,8 +417,8 @@ const everything: TestEvent[] = [
 
 describe('the state of the gateway', () => {
   it('has rows for the recorded events, and contains no secret or password hash', () => {
-    const state = stateAfter(...everything);
-    assert.equal(state.position, String(everything.length));
+    const state = stateAfter(...sampleEvents);
+    assert.equal(state.position, String(sampleEvents.length));
     assert.equal(state.ruleBook?.position, '19');
     for (const section of [
       'mailDomains',
@@ -451,12 +451,12 @@ describe('the state of the gateway', () => {
 });
 
 describe('the diff between two states', () => {
-  const before = stateAfter(certificateImported('aa'), operator);
+  const before = stateAfter(certificateImported('aa'), operatorAdded);
   it('is empty for equal states', () => assert.deepEqual(stateDifference(before, before), []));
   it('lists what was added and removed, and which fields changed', () => {
     const after = stateAfter(
       certificateImported('aa'),
-      operator,
+      operatorAdded,
       certificateImported('bb'),
       { certificate: 'aa', event: { type: 'CertificateDistrusted', at: 30 } },
       { operator: 'otto', event: { type: 'OperatorDisabled', at: 40 } },
@@ -500,7 +500,7 @@ function getShape(value: unknown): unknown {
 
 describe('the shape of a snapshot', () => {
   it('matches its format: when you change the rows, raise READ_MODELS_FORMAT and record the new shape here', () => {
-    const { parts } = modelsAfter(...everything).save();
+    const { parts } = modelsAfter(...sampleEvents).save();
     const shape = createHash('sha256')
       .update(JSON.stringify(parts.map(getShape)))
       .digest('hex');

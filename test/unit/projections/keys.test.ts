@@ -25,35 +25,35 @@ const generatedEvent = (keyId: string, owner: KeyOwner): TestEvent => ({
 const alice: KeyOwner = { kind: 'person', address: 'Alice@example.org' };
 
 function ownKeysAfter(...testEvents: TestEvent[]): OwnKeysProjection {
-  const rows = new OwnKeysProjection();
-  for (const event of recordEvents(...testEvents)) rows.apply(event);
-  return rows;
+  const projection = new OwnKeysProjection();
+  for (const event of recordEvents(...testEvents)) projection.apply(event);
+  return projection;
 }
 
 describe("the gateway's keys", () => {
   it('are found by ID and by owner, in order', () => {
-    const rows = ownKeysAfter(generatedEvent('k2', alice), generatedEvent('k1', alice));
+    const projection = ownKeysAfter(generatedEvent('k2', alice), generatedEvent('k1', alice));
     assert.deepEqual(
-      rows.listByAddress('alice@EXAMPLE.org').map((k) => k.facts.keyId),
+      projection.listByAddress('alice@EXAMPLE.org').map((k) => k.facts.keyId),
       ['k2', 'k1'],
     );
-    assert.equal(rows.get('k1')?.status, 'active');
-    assert.equal(rows.get('k3'), null);
+    assert.equal(projection.get('k1')?.status, 'active');
+    assert.equal(projection.get('k3'), null);
   });
   it('are not listed by address if they belong to a CA', () => {
-    const rows = ownKeysAfter(generatedEvent('k1', { kind: 'authority', id: 'internal' }));
-    assert.deepEqual(rows.listByAddress('internal'), []);
-    assert.equal([...rows.all()].length, 1);
+    const projection = ownKeysAfter(generatedEvent('k1', { kind: 'authority', id: 'internal' }));
+    assert.deepEqual(projection.listByAddress('internal'), []);
+    assert.equal([...projection.all()].length, 1);
   });
   it('stay when they are retired or revoked, because they still decrypt old mail', () => {
-    const rows = ownKeysAfter(
+    const projection = ownKeysAfter(
       generatedEvent('k1', alice),
       generatedEvent('k2', alice),
       { key: 'k1', event: { type: 'KeyRetired', at: 20 } },
       { key: 'k2', event: { type: 'KeyRevoked', reason: 'compromised', at: 30 } },
     );
     assert.deepEqual(
-      rows.listByAddress('alice@example.org').map((k) => k.status),
+      projection.listByAddress('alice@example.org').map((k) => k.status),
       ['retired', 'revoked'],
     );
   });
@@ -80,37 +80,37 @@ const partnerKey = (
 };
 
 function partnerKeysAfter(...testEvents: TestEvent[]): PartnerKeysProjection {
-  const rows = new PartnerKeysProjection(createMemoryTextStore());
-  for (const event of recordEvents(...testEvents)) rows.apply(event);
-  return rows;
+  const projection = new PartnerKeysProjection(createMemoryTextStore());
+  for (const event of recordEvents(...testEvents)) projection.apply(event);
+  return projection;
 }
 
 describe("partners' OpenPGP keys", () => {
   it('are found by fingerprint and address, and start as untrusted if they arrived by mail', () => {
-    const rows = partnerKeysAfter(partnerKey('PartnerKeyImported', 'f1', ['Bob@partner.example']));
-    assert.equal(rows.get('f1')?.status, 'untrusted');
-    assert.equal(rows.listByAddress('bob@partner.example')[0]?.fingerprint, 'f1');
-    assert.equal(rows.get('f1')?.importedAtMs, 10);
+    const projection = partnerKeysAfter(partnerKey('PartnerKeyImported', 'f1', ['Bob@partner.example']));
+    assert.equal(projection.get('f1')?.status, 'untrusted');
+    assert.equal(projection.listByAddress('bob@partner.example')[0]?.fingerprint, 'f1');
+    assert.equal(projection.get('f1')?.importedAtMs, 10);
   });
   it('are all listed in order of arrival if several have the same address', () => {
-    const rows = partnerKeysAfter(
+    const projection = partnerKeysAfter(
       partnerKey('PartnerKeyImported', 'f2', ['bob@partner.example']),
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example']),
     );
     assert.deepEqual(
-      rows.listByAddress('bob@partner.example').map((k) => k.fingerprint),
+      projection.listByAddress('bob@partner.example').map((k) => k.fingerprint),
       ['f2', 'f1'],
     );
   });
   it('are found only by their new addresses after an update', () => {
-    const rows = partnerKeysAfter(
+    const projection = partnerKeysAfter(
       partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example', 'old@partner.example']),
       partnerKey('PartnerKeyUpdated', 'f1', ['bob@partner.example', 'new@partner.example']),
     );
-    assert.deepEqual(rows.listByAddress('old@partner.example'), []);
-    assert.equal(rows.listByAddress('new@partner.example').length, 1);
-    assert.equal(rows.listByAddress('bob@partner.example').length, 1);
-    assert.equal(rows.get('f1')?.firstPosition, 1n);
+    assert.deepEqual(projection.listByAddress('old@partner.example'), []);
+    assert.equal(projection.listByAddress('new@partner.example').length, 1);
+    assert.equal(projection.listByAddress('bob@partner.example').length, 1);
+    assert.equal(projection.get('f1')?.firstPosition, 1n);
   });
   it('are trusted, distrusted and revoked by their events', () => {
     const history: TestEvent[] = [partnerKey('PartnerKeyImported', 'f1', ['bob@partner.example'])];

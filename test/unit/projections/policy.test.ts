@@ -6,53 +6,53 @@ import { CaProjection } from '#projections/authorities.ts';
 import { PolicyProjection } from '#projections/policy.ts';
 import { recordEvents, type TestEvent } from '#test/support/projections/history.ts';
 
-const book = DEFAULT_RULE_SET;
-const draftSaved: TestEvent = { rules: true, event: { type: 'RuleBookDraftSaved', book, at: 10 } };
+const ruleSet = DEFAULT_RULE_SET;
+const draftSaved: TestEvent = { rules: true, event: { type: 'RuleBookDraftSaved', book: ruleSet, at: 10 } };
 const published: TestEvent = {
   rules: true,
-  event: { type: 'RuleBookPublished', book, at: 20 },
+  event: { type: 'RuleBookPublished', book: ruleSet, at: 20 },
   actor: 'operator/otto',
   reason: 'a new partner',
 };
 
 function policyAfter(...testEvents: TestEvent[]): PolicyProjection {
-  const state = new PolicyProjection();
-  for (const event of recordEvents(...testEvents)) state.apply(event);
-  return state;
+  const projection = new PolicyProjection();
+  for (const event of recordEvents(...testEvents)) projection.apply(event);
+  return projection;
 }
 
 describe('the rule set', () => {
   it('starts as a draft, which has no effect', () => {
-    const state = policyAfter(draftSaved);
-    assert.equal(state.published, null);
-    assert.deepEqual(state.draft, { book, savedAtMs: 10, by: 'operator/anna' });
-    assert.equal(state.version, 1);
+    const projection = policyAfter(draftSaved);
+    assert.equal(projection.published, null);
+    assert.deepEqual(projection.draft, { book: ruleSet, savedAtMs: 10, by: 'operator/anna' });
+    assert.equal(projection.version, 1);
   });
   it('records the position, time, operator and reason of its publication', () => {
-    const state = policyAfter(draftSaved, published);
-    assert.deepEqual(state.published, {
-      book,
+    const projection = policyAfter(draftSaved, published);
+    assert.deepEqual(projection.published, {
+      book: ruleSet,
       position: 2n,
       atMs: 20,
       by: 'operator/otto',
       reason: 'a new partner',
     });
-    assert.equal(state.draft, null);
-    assert.equal(state.version, 2);
+    assert.equal(projection.draft, null);
+    assert.equal(projection.version, 2);
   });
   it('stays in effect when a later draft is discarded', () => {
-    const state = policyAfter(draftSaved, published, draftSaved, {
+    const projection = policyAfter(draftSaved, published, draftSaved, {
       rules: true,
       event: { type: 'RuleBookDraftDiscarded', at: 40 },
     });
-    assert.equal(state.draft, null);
-    assert.equal(state.published?.position, 2n);
-    assert.equal(state.version, 4);
+    assert.equal(projection.draft, null);
+    assert.equal(projection.published?.position, 2n);
+    assert.equal(projection.version, 4);
   });
 });
 
 const anchor = { sha256: 'aa', der: 'MAA', subject: 'CN=Root', notAfter: 1_000 };
-const authority: TestEvent = {
+const caCreated: TestEvent = {
   authority: 'internal',
   event: {
     type: 'AuthorityCreated',
@@ -68,9 +68,9 @@ const authority: TestEvent = {
 };
 
 function casAfter(...testEvents: TestEvent[]): CaProjection {
-  const state = new CaProjection();
-  for (const event of recordEvents(...testEvents)) state.apply(event);
-  return state;
+  const projection = new CaProjection();
+  for (const event of recordEvents(...testEvents)) projection.apply(event);
+  return projection;
 }
 
 describe('trust anchors and CAs', () => {
@@ -83,8 +83,8 @@ describe('trust anchors and CAs', () => {
     assert.equal(removed.revision, 2);
   });
   it("record a CA's revoked serial numbers and its last CRL", () => {
-    const state = casAfter(
-      authority,
+    const projection = casAfter(
+      caCreated,
       {
         authority: 'internal',
         event: { type: 'SerialRevoked', serial: '01', reason: 'superseded', notAfter: 900, at: 20 },
@@ -94,7 +94,7 @@ describe('trust anchors and CAs', () => {
         event: { type: 'CrlIssued', number: 1, thisUpdate: 30, nextUpdate: 40, der: 'MAA', at: 30 },
       },
     );
-    const [ownCa] = [...state.listActive()];
+    const [ownCa] = [...projection.listActive()];
     assert.equal(ownCa?.revoked?.entry.serial, '01');
     assert.equal(ownCa?.crl?.number, 1);
     assert.equal(ownCa?.crlIsDue, false);

@@ -105,11 +105,11 @@ const testEvent: fc.Arbitrary<TestEvent> = fc.oneof(
     }),
   ),
   fc.tuple(id, at).map(
-    ([authority, when]): TestEvent => ({
-      authority,
+    ([caId, when]): TestEvent => ({
+      authority: caId,
       event: {
         type: 'AuthorityCreated',
-        authorityId: authority,
+        authorityId: caId,
         keyId: 'k',
         der: 'MAA',
         sha256: 'aa',
@@ -121,8 +121,8 @@ const testEvent: fc.Arbitrary<TestEvent> = fc.oneof(
     }),
   ),
   fc.tuple(id, id, at).map(
-    ([authority, serial, when]): TestEvent => ({
-      authority,
+    ([caId, serial, when]): TestEvent => ({
+      authority: caId,
       event: { type: 'SerialRevoked', serial, reason: 'unspecified', notAfter: 1, at: when },
     }),
   ),
@@ -163,16 +163,16 @@ function replay(events: readonly RecordedEvent[], onto = new ReadModels()): Read
 const queryAll = (models: ReadModels): unknown => ({
   saved: models.save(),
   certificates: [...models.certificates.all()],
-  authorityCertificates: models.certificates.listCas(),
+  caCertificates: models.certificates.listCas(),
   byAddress: ['a@x.example', 'b@x.example', 'c@y.example'].map((address) => [
     models.certificates.listByAddress(address),
     models.partnerKeys.listByAddress(address),
     models.users.findEnrolled(address),
     models.users.findDomain(address),
   ]),
-  people: [...models.users.listEnrolledUsers()],
+  users: [...models.users.listEnrolledUsers()],
   domains: [...models.users.domains()],
-  authorities: [...models.cas.listActive()],
+  cas: [...models.cas.listActive()],
   anchors: [...models.cas.anchors()],
   operators: [...models.operators.all()],
   partners: [...models.partners.all()],

@@ -21,36 +21,36 @@ const enrolledEvent = (address: string, at: number): TestEvent => ({
 });
 
 function usersAfter(...testEvents: TestEvent[]): UsersProjection {
-  const rows = new UsersProjection({ listPseudonyms: () => [] });
-  for (const event of recordEvents(...testEvents)) rows.apply(event);
-  return rows;
+  const projection = new UsersProjection({ listPseudonyms: () => [] });
+  for (const event of recordEvents(...testEvents)) projection.apply(event);
+  return projection;
 }
 
 describe('the mail domains', () => {
   it('are found by address, ignoring case', () => {
-    const rows = usersAfter(domainAdded(10));
-    assert.deepEqual(rows.findDomain('Alice@EXAMPLE.org')?.settings, settings);
-    assert.equal(rows.findDomain('alice@sub.example.org'), null);
+    const projection = usersAfter(domainAdded(10));
+    assert.deepEqual(projection.findDomain('Alice@EXAMPLE.org')?.settings, settings);
+    assert.equal(projection.findDomain('alice@sub.example.org'), null);
     assert.deepEqual(
-      [...rows.domains()].map(({ domain, sinceMs }) => ({ domain, sinceMs })),
+      [...projection.domains()].map(({ domain, sinceMs }) => ({ domain, sinceMs })),
       [{ domain: 'example.org', sinceMs: 10 }],
     );
   });
   it('have the new settings after a change', () => {
     const changed = { ...settings, certificatesPerPerson: 'one' as const };
-    const rows = usersAfter(domainAdded(10), {
+    const projection = usersAfter(domainAdded(10), {
       domain: 'example.org',
       event: { type: 'MailDomainChanged', settings: changed, at: 20 },
     });
-    assert.deepEqual(rows.findDomain('a@example.org')?.settings, changed);
+    assert.deepEqual(projection.findDomain('a@example.org')?.settings, changed);
   });
   it('are gone when removed', () => {
-    const rows = usersAfter(domainAdded(10), {
+    const projection = usersAfter(domainAdded(10), {
       domain: 'example.org',
       event: { type: 'MailDomainRemoved', at: 20 },
     });
-    assert.equal(rows.findDomain('a@example.org'), null);
-    assert.deepEqual([...rows.domains()], []);
+    assert.equal(projection.findDomain('a@example.org'), null);
+    assert.deepEqual([...projection.domains()], []);
   });
 });
 
@@ -58,19 +58,19 @@ describe('the users', () => {
   it('have a row from enrolment to removal', () => {
     const history = [enrolledEvent('alice@example.org', 10), enrolledEvent('bert@example.org', 20)];
     assert.equal(usersAfter(...history).findEnrolled('ALICE@example.org')?.sinceMs, 10);
-    const rows = usersAfter(...history, {
+    const projection = usersAfter(...history, {
       person: 'alice@example.org',
       event: { type: 'PersonRemoved', at: 30 },
     });
-    assert.equal(rows.findEnrolled('alice@example.org'), null);
+    assert.equal(projection.findEnrolled('alice@example.org'), null);
     assert.deepEqual(
-      [...rows.listEnrolledUsers()].map((p) => p.address),
+      [...projection.listEnrolledUsers()].map((user) => user.address),
       ['bert@example.org'],
     );
   });
   it('carry their most recently provisioned keys', () => {
     const openPgp = { keyId: 'k2', fingerprint: 'f2', notAfter: null };
-    const rows = usersAfter(
+    const projection = usersAfter(
       enrolledEvent('alice@example.org', 10),
       {
         person: 'alice@example.org',
@@ -78,13 +78,13 @@ describe('the users', () => {
       },
       { person: 'alice@example.org', event: { type: 'PersonEquippedWithOpenPgp', openPgp, at: 30 } },
     );
-    assert.deepEqual(rows.findEnrolled('alice@example.org')?.openPgp, openPgp);
+    assert.deepEqual(projection.findEnrolled('alice@example.org')?.openPgp, openPgp);
   });
 });
 
 describe('the operators', () => {
   it('have roles, a hash for sign-in, and stay in the list when disabled', () => {
-    const rows = new OperatorsProjection();
+    const projection = new OperatorsProjection();
     const history = recordEvents(
       {
         operator: 'otto',
@@ -105,8 +105,8 @@ describe('the operators', () => {
       },
       { operator: 'otto', event: { type: 'OperatorDisabled', at: 40 } },
     );
-    for (const event of history) rows.apply(event);
-    assert.deepEqual(rows.get('otto'), {
+    for (const event of history) projection.apply(event);
+    assert.deepEqual(projection.get('otto'), {
       status: 'disabled',
       operatorId: 'otto',
       name: 'Otto',
@@ -116,7 +116,7 @@ describe('the operators', () => {
       createdAtMs: 10,
       passwordChangedAtMs: 30,
     });
-    assert.equal([...rows.all()].length, 1);
-    assert.equal(rows.get('nobody'), null);
+    assert.equal([...projection.all()].length, 1);
+    assert.equal(projection.get('nobody'), null);
   });
 });

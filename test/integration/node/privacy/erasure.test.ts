@@ -165,9 +165,14 @@ describe('an erasure', () => {
     const { models, keys, nowMs } = parts;
     for (const address of [olga, 'otto@example.org'])
       await certificates.createKeys({ address, technology: 'openpgp' }, stage.asActor('cli'));
-    const time = { fromMs: nowMs(), untilMs: nowMs() + 86_400_000, keepsMail: true, withPrivate: false };
+    const delegation = {
+      fromMs: nowMs(),
+      untilMs: nowMs() + 86_400_000,
+      keepsMail: true,
+      withPrivate: false,
+    };
     await delegatesService(parts).appoint(
-      { address: 'otto@example.org', deputy: olga, ...time },
+      { address: 'otto@example.org', deputy: olga, ...delegation },
       stage.asActor('cli'),
     );
     const bytes = Buffer.from(`mail,department\n${olga},HR\notto@example.org,Sales\n`);
@@ -218,9 +223,12 @@ describe('an erasure', () => {
   it('keeps a distrusted certificate, and one that another address needs until that is erased too', async () => {
     const pia = 'pia@partner.example';
     const alias = 'p.alias@partner.example';
-    const blocked = await importPartnerCertificate(pia);
-    await certificates.setTrust({ id: blocked, trust: 'distrusted', publicly: false }, stage.asActor('cli'));
-    const shared = await importPartnerCertificate(pia, `,email:${alias}`);
+    const distrusted = await importPartnerCertificate(pia);
+    await certificates.setTrust(
+      { id: distrusted, trust: 'distrusted', publicly: false },
+      stage.asActor('cli'),
+    );
+    const withAlias = await importPartnerCertificate(pia, `,email:${alias}`);
     const gnupg = gnupgPartner(pia);
     await importBytes(gnupg.run(['--export']));
     gnupg.remove();
@@ -228,7 +236,7 @@ describe('an erasure', () => {
       parts.models.certificates.listByAddress(pia).map(({ facts }) => `smime/${facts.sha256}`);
 
     await erase(pia);
-    assert.deepEqual(listCertificateIds(), [shared]);
+    assert.deepEqual(listCertificateIds(), [withAlias]);
     assert.deepEqual(parts.models.partnerKeys.listByAddress(pia), []);
     const proof = await erasure.proof({ address: pia, position: null });
     assert.match(proof, /serve another address \(1\)[\s\S]*distrusted certificates and keys \(1\)/);
@@ -243,13 +251,13 @@ describe('an erasure', () => {
     await erase(alias);
     assert.deepEqual(listCertificateIds(), []);
     assert.deepEqual(await eventKindsWith(pia), []);
-    const { trust, facts } = parts.models.certificates.get(blocked.slice('smime/'.length))!;
+    const { trust, facts } = parts.models.certificates.get(distrusted.slice('smime/'.length))!;
     assert.equal(trust, 'distrusted');
     assert.equal(facts.der, '');
-    assert.equal(await certificates.get(blocked), null);
+    assert.equal(await certificates.get(distrusted), null);
   });
 
-  it('can remove a certificate for two addresses when nothing else is held about them', async () => {
+  it('can remove a certificate for two addresses when nothing else is stored about them', async () => {
     const first = 'one@partner.example';
     const second = 'two@partner.example';
     await importPartnerCertificate(first, `,email:${second}`);

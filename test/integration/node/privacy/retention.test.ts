@@ -101,7 +101,7 @@ async function openGateway(folders = layout) {
     /** One pass, as after a start. Returns the alerts. */
     async expire(
       days: number,
-      { nowMs = NOW, doubt: uncertainty = null as ClockUncertainty | null, freeBytesMin = 0 } = {},
+      { nowMs = NOW, uncertainty = null as ClockUncertainty | null, freeBytesMin = 0 } = {},
     ) {
       const retention = createRetention({
         layout: folders,
@@ -237,7 +237,7 @@ describe('retention', () => {
   it('deletes nothing if the clock has jumped, or differs from those of other gateways', async () => {
     const spoolId = traceMessage(layout.trace, MARKER, daysAgo(1));
     const gateway = await openGateway();
-    await gateway.expire(7, { nowMs: daysAhead(30), doubt: { earlierMs: 30 * DAY_MS, laterMs: 0 } });
+    await gateway.expire(7, { nowMs: daysAhead(30), uncertainty: { earlierMs: 30 * DAY_MS, laterMs: 0 } });
     assert.deepEqual(await gateway.expire(7, { nowMs: daysAhead(365) }), ['retention-paused']);
     assert.deepEqual(await gateway.expire(7), []);
     assert.deepEqual(await gateway.findSpoolIds(), [spoolId]);

@@ -27,8 +27,8 @@ interface Gateway {
   readonly softToken: SoftToken;
   readonly layout: Layout;
   readonly config: string;
-  /** Runs `sealgate hsm …` with `typed` on its standard input. */
-  command(words: readonly string[], typed?: string): Promise<string>;
+  /** Runs `sealgate hsm …` with `input` on its standard input. */
+  command(args: readonly string[], input?: string): Promise<string>;
 }
 
 let soft: SoftHsm;
@@ -65,11 +65,11 @@ async function startGateway(name: string, settings: (softToken: SoftToken) => ob
     softToken,
     layout: dataLayout(data),
     config,
-    command: (words, typed = '') =>
+    command: (args, input = '') =>
       new Promise((resolve) => {
-        const args = [MAIN, 'hsm', ...words, '--config', config];
-        const child = execFile(process.execPath, args, (_, stdout, stderr) => resolve(stdout + stderr));
-        child.stdin?.end(typed);
+        const argv = [MAIN, 'hsm', ...args, '--config', config];
+        const child = execFile(process.execPath, argv, (_, stdout, stderr) => resolve(stdout + stderr));
+        child.stdin?.end(input);
       }),
   };
 }
@@ -124,14 +124,14 @@ describe('the hsm process', () => {
       startGateway('one', ({ settings }) => settings),
       startGateway('two', ({ settings: { token } }) => ({ module: library, token })),
     ]);
-    const first = createHsmClient(gatewayA.layout, 60_000);
-    const second = createHsmClient(gatewayB.layout, 60_000);
-    const admin = createHsmConsoleClient(gatewayB.layout);
+    const hsmA = createHsmClient(gatewayA.layout, 60_000);
+    const hsmB = createHsmClient(gatewayB.layout, 60_000);
+    const consoleB = createHsmConsoleClient(gatewayB.layout);
     try {
-      await first.generateSealingKey({ id: 'cluster' });
-      const sealed = await first.seal({ id: 'cluster', name: 'a', secret: Buffer.from('a secret') });
+      await hsmA.generateSealingKey({ id: 'cluster' });
+      const sealed = await hsmA.seal({ id: 'cluster', name: 'a', secret: Buffer.from('a secret') });
 
-      await assert.rejects(second.wrappingKey({}), {
+      await assert.rejects(hsmB.wrappingKey({}), {
         code: 'unavailable',
         message: /install the vendor's library/,
       });
@@ -139,14 +139,14 @@ describe('the hsm process', () => {
       assert.equal(withoutLibrary.code, 1);
       assert.match(withoutLibrary.out, /installed-later\.so does not exist/);
       symlinkSync(soft.module, library);
-      const readState = () => admin.status({}).then((status) => status.state, String);
+      const readState = () => consoleB.status({}).then((status) => status.state, String);
       await until(
         async () => (await readState()) === 'no-pin',
         60_000,
         () => 'it has not found the library',
       );
-      await assert.rejects(second.wrappingKey({}), { code: 'unavailable' });
-      assert.equal((await admin.unlock({ pin: '111111' })).state, 'wrong-pin');
+      await assert.rejects(hsmB.wrappingKey({}), { code: 'unavailable' });
+      assert.equal((await consoleB.unlock({ pin: '111111' })).state, 'wrong-pin');
       const [unlocked, check] = await Promise.all([
         gatewayB.command(['unlock'], `${gatewayB.softToken.pin}\n`),
         expectSuccess(cli('--config', gatewayA.config)('hsm', 'check')),
@@ -154,8 +154,8 @@ describe('the hsm process', () => {
       assert.equal(check.match(/ works /g)?.length, CHECKED_OPERATIONS, check);
       assert.match(unlocked, /two \(serial number [0-9a-f]+\): ready/);
 
-      const recipientKey = await second.wrappingKey({});
-      await assert.rejects(first.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
+      const recipientKey = await hsmB.wrappingKey({});
+      await assert.rejects(hsmA.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
       const userPin = gatewayA.softToken.pin; // Not the security officer's PIN.
       assert.throws(
         () => trustKey(gatewayA.softToken.settings, userPin, recipientKey),
@@ -165,11 +165,11 @@ describe('the hsm process', () => {
       const trusted = await gatewayA.command(['trust', key], `${gatewayA.softToken.soPin}\n`);
       assert.match(trusted, /^The token trusts this key\.\nSHA-256 of the key: ([0-9a-f]{4} ?){16}\n$/);
 
-      const wrapped = await first.wrapSealingKey({ id: 'cluster', recipientKey });
-      await assert.rejects(first.importSealingKey({ id: 'mine', wrapped }), { code: 'malformed' });
-      await second.importSealingKey({ id: 'cluster', wrapped });
-      const opened = await second.open({ id: 'cluster', name: 'a', sealed });
-      assert.equal(Buffer.from(opened).toString(), 'a secret');
+      const wrapped = await hsmA.wrapSealingKey({ id: 'cluster', recipientKey });
+      await assert.rejects(hsmA.importSealingKey({ id: 'mine', wrapped }), { code: 'malformed' });
+      await hsmB.importSealingKey({ id: 'cluster', wrapped });
+      const unsealed = await hsmB.open({ id: 'cluster', name: 'a', sealed });
+      assert.equal(Buffer.from(unsealed).toString(), 'a secret');
 
       const listed = await expectSuccess(cli('--config', gatewayA.config)('hsm', 'trusted'));
       const sha256 = /^([0-9a-f]{4} ){16}/m.exec(listed)?.[0].trim() ?? assert.fail(listed);
@@ -182,17 +182,17 @@ describe('the hsm process', () => {
         distrustKey(gatewayA.softToken.settings, gatewayA.softToken.soPin, keyFingerprint(sealed)),
         false,
       );
-      assert.equal(await first.isTrusted({ publicKey: recipientKey }), true);
+      assert.equal(await hsmA.isTrusted({ publicKey: recipientKey }), true);
       assert.match(
         await gatewayA.command(['distrust', sha256], `${gatewayA.softToken.soPin}\n`),
         /no longer trusts/,
       );
-      await assert.rejects(first.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
+      await assert.rejects(hsmA.wrapSealingKey({ id: 'cluster', recipientKey }), { code: 'not-trusted' });
       assert.match(await expectSuccess(cli('--config', gatewayA.config)('hsm', 'trusted')), /trusts no key/);
     } finally {
-      admin.close();
-      first.close();
-      second.close();
+      consoleB.close();
+      hsmA.close();
+      hsmB.close();
     }
   });
 });

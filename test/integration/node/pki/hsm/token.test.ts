@@ -109,11 +109,11 @@ describe('a PKCS#11 token', () => {
     const again = await token.generate({ id: 'rsa', algorithm: { type: 'rsa', bits: 2048 } });
     assert.deepEqual(again, key);
     assert.match(key.uri, /^pkcs11:token=gateway-1;serial=[0-9a-f]+;id=rsa;type=private$/);
-    const tbs = Buffer.from('a mail');
+    const tbs = Buffer.from('a message');
     const publicKey = parsePublicKey(key.publicKey);
     for (const hash of ['sha1', 'sha256', 'sha512'] as const) {
-      const plain = await token.sign({ uri: key.uri, scheme: { scheme: 'rsa-pkcs1', hash }, tbs });
-      assert.ok(verify(hash, tbs, publicKey, plain));
+      const pkcs1 = await token.sign({ uri: key.uri, scheme: { scheme: 'rsa-pkcs1', hash }, tbs });
+      assert.ok(verify(hash, tbs, publicKey, pkcs1));
       const pss = await token.sign({ uri: key.uri, scheme: { scheme: 'rsa-pss', hash, saltBytes: 20 }, tbs });
       const padding = constants.RSA_PKCS1_PSS_PADDING;
       assert.ok(verify(hash, tbs, { key: publicKey, padding, saltLength: 20 }, pss));
@@ -130,8 +130,8 @@ describe('a PKCS#11 token', () => {
     const secret = randomBytes(32);
     const unwrap = (transport: Parameters<Token['unwrapRsa']>[0]['transport'], ciphertext: Uint8Array) =>
       token.unwrapRsa({ uri, transport, ciphertext, lengthBytes: 32 });
-    const old = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
-    assert.deepEqual(Buffer.from(await unwrap({ scheme: 'rsa-pkcs1' }, old)), secret);
+    const pkcs1 = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
+    assert.deepEqual(Buffer.from(await unwrap({ scheme: 'rsa-pkcs1' }, pkcs1)), secret);
     const oaep = publicEncrypt({ key, oaepHash: 'sha256' }, secret);
     const sha256 = { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' } as const;
     assert.deepEqual(Buffer.from(await unwrap(sha256, oaep)), secret);
@@ -157,19 +157,19 @@ describe('a PKCS#11 token', () => {
   });
 
   it('signs and agrees on secrets with elliptic curve keys', async () => {
-    const tbs = Buffer.from('a mail');
+    const tbs = Buffer.from('a message');
     for (const curve of ['P-256', 'P-384', 'P-521'] as const) {
       const { publicKey, uri } = await token.generate({ id: curve, algorithm: { type: 'ec', curve } });
       const signature = await token.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha512' }, tbs });
       assert.ok(verify('sha512', tbs, parsePublicKey(publicKey), signature));
-      const other = generateKeyPairSync('ec', { namedCurve: curve });
-      const peerPublicKey = other.publicKey.export({ type: 'spki', format: 'der' });
-      const shared = await token.deriveSharedSecret({ uri, peerPublicKey });
+      const peer = generateKeyPairSync('ec', { namedCurve: curve });
+      const peerPublicKey = peer.publicKey.export({ type: 'spki', format: 'der' });
+      const sharedSecret = await token.deriveSharedSecret({ uri, peerPublicKey });
       const peerSecret = diffieHellman({
-        privateKey: other.privateKey,
+        privateKey: peer.privateKey,
         publicKey: parsePublicKey(publicKey),
       });
-      assert.deepEqual(Buffer.from(shared), peerSecret);
+      assert.deepEqual(Buffer.from(sharedSecret), peerSecret);
     }
     const { publicKey, uri } = await token.generate({ id: 'ed', algorithm: { type: 'ed25519' } });
     const signature = await token.sign({ uri, scheme: { scheme: 'ed25519' }, tbs });
@@ -189,10 +189,10 @@ describe('a PKCS#11 token', () => {
 
   it('finds a key whose URI has the label and serial number of the token that it was copied from', async () => {
     const { uri } = await token.generate({ id: 'copied', algorithm: { type: 'ec', curve: 'P-256' } });
-    const old = uri.replace(/token=[^;]+;serial=[^;]+/, 'token=old;serial=ffff');
-    assert.notEqual(old, uri);
+    const originalUri = uri.replace(/token=[^;]+;serial=[^;]+/, 'token=old;serial=ffff');
+    assert.notEqual(originalUri, uri);
     const scheme = { scheme: 'ecdsa', hash: 'sha256' } as const;
-    assert.ok(await token.sign({ uri: old, scheme, tbs: Buffer.alloc(1) }));
+    assert.ok(await token.sign({ uri: originalUri, scheme, tbs: Buffer.alloc(1) }));
   });
 
   it('rejects a key from another token', async () => {

@@ -1,5 +1,5 @@
 /**
- * Which results mean that a domain has no Web Key Directory, and which that it could not be asked. The real HTTP client talks
+ * Which results mean that a domain has no Web Key Directory, and which that it is unavailable. The real HTTP client talks
  * to a local HTTPS server; only the names are mapped to it, since a test cannot have port 443 of a domain.
  */
 import assert from 'node:assert/strict';
@@ -18,9 +18,9 @@ import type { ExchangeRequest, ExchangeResult, FetchPort } from '#node/platform/
 import { freePort } from '#test/support/free-port.ts';
 import { privateCa } from '#test/support/node/platform/fetch/private-ca.ts';
 
-const request =
+const opensslArgs =
   'req -x509 -newkey ed25519 -nodes -days 2 -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout -';
-const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' }).toString();
+const pem = execFileSync('openssl', opensslArgs.split(' '), { stdio: 'pipe' }).toString();
 const hostNotFound: ExchangeResult = {
   kind: 'failed',
   detail: 'getaddrinfo ENOTFOUND',

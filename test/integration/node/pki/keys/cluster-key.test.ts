@@ -84,13 +84,11 @@ describe('a gateway that has joined', () => {
 
 describe('a cluster CA', () => {
   it('keeps its key across a restart, and has a different key for each key version', async () => {
-    const authority = { authority: 'peer', keyVersion: 1 } as const;
-    const spki = await first.keys.getNodeCaPublicKey(authority);
+    const peerCa = { authority: 'peer', keyVersion: 1 } as const;
+    const spki = await first.keys.getNodeCaPublicKey(peerCa);
     const publicKey = createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
     await first.restart();
-    assert.ok(
-      verify('sha256', tbs, publicKey, await first.keys.signWithNodeCa({ ...authority, scheme, tbs })),
-    );
+    assert.ok(verify('sha256', tbs, publicKey, await first.keys.signWithNodeCa({ ...peerCa, scheme, tbs })));
     const other = await first.keys.getNodeCaPublicKey({ authority: 'peer', keyVersion: 2 });
     assert.notDeepEqual(other, spki);
   });
@@ -120,22 +118,22 @@ describe('a replaced cluster key', () => {
     await keys.getNodeCaPublicKey({ authority: 'peer', keyVersion: 1 });
     await keys.sealToken({ purpose: 'pdf-reply', data: tbs });
     await keys.signMessengerRequest({ data: tbs });
-    const protect = createPdfKeysClient(running.layout);
-    await protect.webmailNameKey({});
-    protect.close();
-    const before = new Map(ownLedger.values);
+    const pdfKeys = createPdfKeysClient(running.layout);
+    await pdfKeys.webmailNameKey({});
+    pdfKeys.close();
+    const oldValues = new Map(ownLedger.values);
     const holders = [await readHolder(running)];
     const { wrapped } = await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders });
     assert.ok(wrapped >= 4, String(wrapped));
-    assert.ok(before.size >= 9, 'the vault has a value of every kind');
-    for (const [name, value] of before) assert.notDeepEqual(ownLedger.values.get(name), value, name);
+    assert.ok(oldValues.size >= 9, 'the vault has a value of every kind');
+    for (const [name, value] of oldValues) assert.notDeepEqual(ownLedger.values.get(name), value, name);
     await running.restart();
     assert.equal((await keys.sign({ keyId: 'k1', scheme: ed25519, tbs })).length, ED25519_SIGNATURE_BYTES);
     assert.deepEqual(await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders }), {
       wrapped: 0,
     });
     // The key that was handed out before the replacement decrypts none of the current values.
-    ownLedger.values.set('cluster-key/gateway-1', before.get('cluster-key/gateway-1')!);
+    ownLedger.values.set('cluster-key/gateway-1', oldValues.get('cluster-key/gateway-1')!);
     await assert.rejects(running.restart(), { code: 'unavailable' });
     rmSync(running.layout.root, { recursive: true });
     keys.close();
@@ -148,22 +146,22 @@ describe('a replaced cluster key', () => {
     const publicKey = (): Buffer => readFileSync(layout.spoolPublicKey);
     const knownKey = publicKey();
     const knownMac = await keys.mac({ purpose: 'status-header', data: tbs });
-    const before = sealToPublicKey(knownKey, Buffer.from('accepted before'));
+    const boxBefore = sealToPublicKey(knownKey, Buffer.from('accepted before'));
     await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders: [await readHolder(running)] });
     await keys.refreshSecrets({ keyVersion: 1 });
     assert.notDeepEqual(publicKey(), knownKey);
     assert.notDeepEqual(await keys.mac({ purpose: 'status-header', data: tbs }), knownMac);
-    const after = sealToPublicKey(publicKey(), Buffer.from('accepted after'));
+    const boxAfter = sealToPublicKey(publicKey(), Buffer.from('accepted after'));
     const openBox = async (box: Buffer) => Buffer.from(await keys.openSealedKey({ box })).toString();
     for (const round of ['at once', 'after a restart']) {
-      assert.equal(await openBox(before), 'accepted before', round);
-      assert.equal(await openBox(after), 'accepted after', round);
+      assert.equal(await openBox(boxBefore), 'accepted before', round);
+      assert.equal(await openBox(boxAfter), 'accepted after', round);
       await running.restart();
     }
     await keys.rotateClusterKey({ replacement: 'r2', keyVersion: 2, holders: [await readHolder(running)] });
     const newest = ownLedger.values.get('spool-key/2');
     assert.ok(newest, 'the new key exists, although this process does not know it yet');
-    assert.equal(await openBox(after), 'accepted after');
+    assert.equal(await openBox(boxAfter), 'accepted after');
     await running.stop();
   });
 
@@ -179,20 +177,20 @@ describe('a replaced cluster key', () => {
       return put(name, ...args);
     };
     for (let attempt = 0; attempt < 3; attempt++) await assert.rejects(replace);
-    const keys = () =>
+    const readClusterKeys = () =>
       openClusterKeys(
         holder.node,
         loadNodeKey(running.layout.keys),
         null,
         ownLedger.values.get('cluster-key/gateway-1')!,
       );
-    const [before, newKey, ...surplusKeys] = keys();
+    const [oldKey, newKey, ...surplusKeys] = readClusterKeys();
     assert.deepEqual(surplusKeys, []);
     ownLedger.vault.put = put;
     await replace();
     assert.deepEqual(
-      keys().map(({ id }) => id),
-      [newKey?.id, before?.id],
+      readClusterKeys().map(({ id }) => id),
+      [newKey?.id, oldKey?.id],
     );
     await running.stop();
   });

@@ -138,10 +138,10 @@ describe('a key in an HSM', () => {
 });
 
 describe('a gateway whose module has the key but lacks the mechanism', () => {
-  it('asks another gateway that has the key', async () => {
+  it('forwards the operation to another gateway that has the key', async () => {
     const hsm = { ...module, unwrapRsa: () => Promise.reject(new HsmError('not-supported', 'FIPS mode')) };
-    const opened = randomBytes(32);
-    const resident = new HsmKeys({ node: 'gateway-1', hsm, forward: async () => opened });
+    const unwrapped = randomBytes(32);
+    const hsmKeys = new HsmKeys({ node: 'gateway-1', hsm, forward: async () => unwrapped });
     const transport = { scheme: 'rsa-pkcs1' } as const;
     const operation = {
       do: 'unwrapRsa',
@@ -150,9 +150,9 @@ describe('a gateway whose module has the key but lacks the mechanism', () => {
       ciphertext: TBS,
       lengthBytes: 32,
     } as const;
-    const performAt = (residence: HsmKeyUris) =>
-      resident.perform(createHsmKeyRef('resident', generated.publicKey, residence), operation);
-    assert.equal(await performAt({ 'gateway-1': generated.uri, 'gateway-2': generated.uri }), opened);
+    const performAt = (uris: HsmKeyUris) =>
+      hsmKeys.perform(createHsmKeyRef('resident', generated.publicKey, uris), operation);
+    assert.equal(await performAt({ 'gateway-1': generated.uri, 'gateway-2': generated.uri }), unwrapped);
     await assert.rejects(performAt({ 'gateway-1': generated.uri }), { code: 'wrong-key-type' });
   });
 });
@@ -163,8 +163,8 @@ describe('a cluster gateway that cannot reach the key', () => {
   let route: ClosableRoute;
 
   before(async () => {
-    const authority = await scratchAuthority();
-    const tls = await authority.issueTls('gateway-1', ['127.0.0.1']);
+    const ca = await scratchAuthority();
+    const tls = await ca.issueTls('gateway-1', ['127.0.0.1']);
     route = hsmKeyRoute(withModule.layout);
     server = await startPeerServer({
       address: '127.0.0.1',
@@ -175,7 +175,7 @@ describe('a cluster gateway that cannot reach the key', () => {
       isMember: (node) => node === 'gateway-2',
       log: pino({ level: 'silent' }),
     });
-    const clientTls = await authority.issueTls('gateway-2');
+    const clientTls = await ca.issueTls('gateway-2');
     client = createPeerClient({ tls: () => clientTls, resolveAddress: () => `127.0.0.1:${server.port}` });
     withoutModule.joinCluster();
     const peerRequests = await startIpcServer(withoutModule.layout.peerRequestSocket, {
@@ -202,8 +202,8 @@ describe('a cluster gateway that cannot reach the key', () => {
       forwarded: { operations, failed: 1 },
       asked: [],
     });
-    const { asked } = await withModule.keys.hsmKeyUsage({});
-    assert.deepEqual(asked, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
+    const { asked: served } = await withModule.keys.hsmKeyUsage({});
+    assert.deepEqual(served, [{ gateway: 'gateway-2', operations: operations - 1, failed: 0 }]);
   });
 
   it('forwards key generation to a gateway with an HSM', async () => {
@@ -215,7 +215,7 @@ describe('a cluster gateway that cannot reach the key', () => {
     assert.deepEqual({ gateway, uri }, { gateway: 'gateway-1', uri: 'pkcs11:serial=1;id=made-there' });
   });
 
-  it('cannot forward an operation with a key that is sealed in the log', async () => {
+  it('cannot forward an operation with a key that is sealed in the event log', async () => {
     const eventRef = keyEventRef('sealed');
     await withModule.keys.generate({
       algorithm: { type: 'rsa', bits: 2048 },
@@ -228,7 +228,7 @@ describe('a cluster gateway that cannot reach the key', () => {
     });
   });
 
-  it('asks running gateways first, and never a witness or a removed gateway', async () => {
+  it('tries running gateways first, and never a witness or a removed gateway', async () => {
     const members = [
       { node: 'dead', role: 'voter', alive: false },
       { node: 'gateway-2', role: 'voter', alive: true },
@@ -243,7 +243,7 @@ describe('a cluster gateway that cannot reach the key', () => {
     });
   });
 
-  it('asks the next gateway if a module lacks the mechanism, and gives up only if all do', async () => {
+  it('tries the next gateway if a module lacks the mechanism, and gives up only if all do', async () => {
     const lacksMechanism = {
       status: 409,
       body: Buffer.from('{"code":"wrong-key-type","message":"lacks it"}'),

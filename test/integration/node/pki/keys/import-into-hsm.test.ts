@@ -82,14 +82,14 @@ const getKey = (address: string): KeyDetails => getKeys(address).findLast(({ fin
 const gateways = () => [{ node, name: 'gw-1' }];
 
 async function setKeyStorage(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<void> {
-  const choice = {
+  const policy = {
     authorities: false,
     signing,
     decryption: signing,
     dkim: false,
     ...(openpgp && { openpgp }),
   };
-  await perform(parts, keyStorageSetting, keyStorageSetting.stream, { value: choice }, asActor());
+  await perform(parts, keyStorageSetting, keyStorageSetting.stream, { value: policy }, asActor());
 }
 
 async function createKeysFor(address: string, technology: 'smime' | 'openpgp' = 'openpgp'): Promise<void> {
@@ -163,18 +163,18 @@ async function assertWorks(address: string): Promise<void> {
   }
 }
 
-/** Mail to the previous subkey still decrypts. */
+/** A message to the previous subkey still decrypts. */
 async function assertRenews(address: string): Promise<void> {
-  const earlier = encryptTo(address);
-  const before = getKey(address);
-  await renewOwnKey(parts, before.fingerprint!, asActor());
+  const earlierMessage = encryptTo(address);
+  const oldKey = getKey(address);
+  await renewOwnKey(parts, oldKey.fingerprint!, asActor());
   const { fingerprint, secret, hsmParts = {} } = getKey(address);
-  assert.equal(fingerprint, before.fingerprint);
+  assert.equal(fingerprint, oldKey.fingerprint);
   assert.equal(secret, undefined);
-  assert.equal(Object.keys(hsmParts).length, Object.keys(before.hsmParts ?? {}).length + 1);
-  assert.notDeepEqual(getPkesk(encryptTo(address)).subarray(3, 12), getPkesk(earlier).subarray(3, 12));
+  assert.equal(Object.keys(hsmParts).length, Object.keys(oldKey.hsmParts ?? {}).length + 1);
+  assert.notDeepEqual(getPkesk(encryptTo(address)).subarray(3, 12), getPkesk(earlierMessage).subarray(3, 12));
   await assertWorks(address);
-  await assertDecrypts(address, earlier);
+  await assertDecrypts(address, earlierMessage);
 }
 
 describe('a policy from before OpenPGP keys could be in an HSM', () => {
@@ -238,8 +238,8 @@ describe('an existing key', () => {
   });
 
   it('is used only in the token once it has moved, and cannot be exported', async () => {
-    const earlier = encryptTo(olga);
-    await assertDecrypts(olga, earlier);
+    const earlierMessage = encryptTo(olga);
+    await assertDecrypts(olga, earlierMessage);
     assert.deepEqual(await moveIntoToken('openpgp'), [null, null]); // With the company key.
     await assertWorks(olga);
     const { keyId, publicKey } = getKey(olga);
@@ -248,9 +248,9 @@ describe('an existing key', () => {
       { code: 'key-stays' },
     );
     faulty.setFaults('gone 1');
-    await assert.rejects(assertDecrypts(olga, earlier), { code: 'unavailable' });
+    await assert.rejects(assertDecrypts(olga, earlierMessage), { code: 'unavailable' });
     faulty.setFaults();
-    await assertDecrypts(olga, earlier);
+    await assertDecrypts(olga, earlierMessage);
   });
 
   it('is restored from its sealed copy if the token loses it, and the copy cannot be erased meanwhile', async () => {

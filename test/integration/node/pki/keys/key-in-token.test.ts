@@ -60,8 +60,8 @@ async function beginMove(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> 
     at: atMs,
   } as const;
   const meta = { requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs };
-  const done = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
-  assert.equal(done.kind, 'done', JSON.stringify(done));
+  const result = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
+  assert.equal(result.kind, 'done', JSON.stringify(result));
 }
 
 async function completeMove(ledger: MemoryLedger, to: KeyStoreKind): Promise<void> {
@@ -91,7 +91,7 @@ describe('a standalone gateway', () => {
   it('moves its cluster key into the token and back, and decrypts nothing meanwhile without the token', async () => {
     const ledger = memoryLedger();
     const running = await runningKeys(ledger, null, withToken(ledger, softTokens.of['gateway-1']));
-    const publicKey = await addKey(ledger, running, 'before');
+    const keyBefore = await addKey(ledger, running, 'before');
     await until(
       async () => (await readState(ledger)).tokens.length === 1,
       TIMEOUT_MS,
@@ -99,19 +99,19 @@ describe('a standalone gateway', () => {
     );
     const boxBefore = ledger.values.get('cluster-key/gateway-1')!;
     await completeMove(ledger, 'token');
-    const after = await addKey(ledger, running, 'after');
+    const keyAfter = await addKey(ledger, running, 'after');
     await running.restart();
-    assert.ok(verify(null, tbs, publicKey, await running.keys.sign({ keyId: 'before', scheme, tbs })));
+    assert.ok(verify(null, tbs, keyBefore, await running.keys.sign({ keyId: 'before', scheme, tbs })));
 
     const nodeKey = createPrivateKey(readFileSync(join(running.layout.keys, 'node.key')));
-    const old = openClusterKeys('gateway-1', nodeKey, null, boxBefore);
+    const oldClusterKeys = openClusterKeys('gateway-1', nodeKey, null, boxBefore);
     const box = ledger.values.get('cluster-key/gateway-1')!;
     assert.throws(() => openClusterKeys('gateway-1', nodeKey, null, box), /is stored in an HSM/);
     let valueCount = 0;
     for (const [name, value] of ledger.values) {
       if (name.startsWith('cluster-key/') || name === 'key-replacement') continue;
       valueCount += 1;
-      for (const key of old) assert.equal(await key.unwrap(name, value), null, name);
+      for (const key of oldClusterKeys) assert.equal(await key.unwrap(name, value), null, name);
     }
     assert.ok(valueCount >= 6, 'the loop has checked the values in the vault');
     await assert.rejects(running.restart(null), /has none configured/);
@@ -123,21 +123,21 @@ describe('a standalone gateway', () => {
     await running.restart(withToken(ledger, { hsm }));
     const signOnce = () => running.keys.sign({ keyId: 'after', scheme, tbs });
     await assert.rejects(signOnce, { code: 'unavailable' });
-    const mail = sealToPublicKey(readFileSync(running.layout.spoolPublicKey), tbs);
-    await assert.rejects(running.keys.openSealedKey({ box: mail }), { code: 'unavailable' });
-    const status = { purpose: 'status-header', data: tbs } as const;
-    await assert.rejects(running.keys.mac(status), { code: 'unavailable' });
+    const spoolBox = sealToPublicKey(readFileSync(running.layout.spoolPublicKey), tbs);
+    await assert.rejects(running.keys.openSealedKey({ box: spoolBox }), { code: 'unavailable' });
+    const macRequest = { purpose: 'status-header', data: tbs } as const;
+    await assert.rejects(running.keys.mac(macRequest), { code: 'unavailable' });
     isAbsent = false;
-    assert.ok(verify(null, tbs, after, await signOnce()));
-    assert.deepEqual(Buffer.from(await running.keys.openSealedKey({ box: mail })), tbs);
-    assert.equal((await running.keys.mac(status)).length, 32);
+    assert.ok(verify(null, tbs, keyAfter, await signOnce()));
+    assert.deepEqual(Buffer.from(await running.keys.openSealedKey({ box: spoolBox })), tbs);
+    assert.equal((await running.keys.mac(macRequest)).length, 32);
     absentHsm.close();
     const waitingLines = running.logged.filter((line) => line.includes('waiting for the HSM'));
     assert.equal(waitingLines.length, 1);
 
     await completeMove(ledger, 'software');
     await running.restart(null);
-    assert.ok(verify(null, tbs, after, await running.keys.sign({ keyId: 'after', scheme, tbs })));
+    assert.ok(verify(null, tbs, keyAfter, await running.keys.sign({ keyId: 'after', scheme, tbs })));
     const moveEvents = (await ledger.readStream(KEY_STORE_STREAM)).filter(
       ({ kind }) => kind !== 'GatewayTokenTold',
     );
@@ -202,12 +202,12 @@ describe('a standalone gateway', () => {
     );
     const publicKey = await addKey(ledger, running, 'k');
     for (const to of ['token', 'software'] as const) {
-      const before = { values: [...ledger.values], events: [...ledger.events] };
+      const snapshot = { values: [...ledger.values], events: [...ledger.events] };
       const restoreLedger = (): void => {
         ledger.values.clear();
         ledger.events.clear();
-        for (const [name, value] of before.values) ledger.values.set(name, value);
-        for (const [stream, events] of before.events) ledger.events.set(stream, events);
+        for (const [name, value] of snapshot.values) ledger.values.set(name, value);
+        for (const [stream, events] of snapshot.events) ledger.events.set(stream, events);
       };
       for (let stopAt = 1, ranToEnd = false; !ranToEnd; stopAt++) {
         let killed = killAtWrite(ledger, Number.POSITIVE_INFINITY);
@@ -236,11 +236,11 @@ function killAtWrite(ledger: MemoryLedger, stopAt: number): { readonly isDown: b
   const { put, replace } = ledger.vault;
   let writes = 0;
   const killable =
-    <Given extends unknown[], T>(write: (...given: Given) => Promise<T>) =>
-    async (...given: Given): Promise<T> => {
+    <Args extends unknown[], T>(write: (...args: Args) => Promise<T>) =>
+    async (...args: Args): Promise<T> => {
       writes += 1;
       if (writes >= stopAt) throw Object.assign(new Error('killed'), { code: 'disconnected' });
-      return write(...given);
+      return write(...args);
     };
   Object.assign(ledger.vault, { put: killable(put), replace: killable(replace) });
   return {
@@ -290,14 +290,14 @@ describe('gateways with a token each', () => {
   const trust = async (truster: Name, trusted: Name) =>
     softTokens.of[truster].trust(await softTokens.of[trusted].hsm.wrappingKey({}));
 
-  /** A member whose keys process has generated its node key; `welcome` is what the others then do. */
-  const joinGateway = (node: Name, welcome: (nodeKey: Uint8Array, layout: Layout) => Promise<void>) =>
+  /** A member whose keys process has generated its node key; `afterAdmission` is what the others then do. */
+  const joinGateway = (node: Name, afterAdmission: (nodeKey: Uint8Array, layout: Layout) => Promise<void>) =>
     runningKeys(getLedger(node), null, getToken(node), async (layout) => {
       mkdirSync(layout.cluster);
       writeFileSync(layout.clusterFile, '{}');
       const nodeKey = exportRawPublicKey(loadNodeKey(layout.keys));
       await changeCluster({ type: 'AdmitMember', member: makeMember(node, nodeKey), role: 'gateway', at: 1 });
-      await welcome(nodeKey, layout);
+      await afterAdmission(nodeKey, layout);
     });
 
   before(async () => {
@@ -406,19 +406,19 @@ describe('gateways with a token each', () => {
       { node: 'gateway-9', nodeKey, tokenKey: await softTokens.of.replaced.hsm.wrappingKey({}) },
     ];
     const box = ledger.values.get('cluster-key/gateway-1');
-    const before = await hsm.sealingKeys({});
+    const keysBefore = await hsm.sealingKeys({});
     for (let attempt = 0; attempt < 3; attempt++)
       await assert.rejects(keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders }), /trusted/);
     assert.deepEqual(ledger.values.get('cluster-key/gateway-1'), box);
-    assert.equal((await hsm.sealingKeys({})).length, before.length + 1);
+    assert.equal((await hsm.sealingKeys({})).length, keysBefore.length + 1);
   });
 
   it('wrap the key for a clone of their own token only once that is trusted', async () => {
-    const { hsm, trust: mark } = softTokens.of['gateway-3'];
+    const { hsm, trust: trustKey } = softTokens.of['gateway-3'];
     const key = await new TokenKeys(hsm).generate();
     const ownWrappingKey = await hsm.wrappingKey({});
     assert.equal((await key.wrapFor(ownWrappingKey, false)).length, 0);
-    mark(ownWrappingKey);
+    trustKey(ownWrappingKey);
     assert.equal((await key.wrapFor(ownWrappingKey, true)).length, 0);
     await hsm.importSealingKey({ id: 'in-the-copy', wrapped: await key.wrapFor(ownWrappingKey, false) });
     const sealed = await hsm.seal({ id: key.id, name: 'a', secret: tbs });

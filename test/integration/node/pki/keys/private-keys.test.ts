@@ -98,12 +98,12 @@ describe('the keys process', () => {
     it(`agrees on a shared secret: ${algorithm.type}`, async () => {
       const generated = await generateKey(`agree-${algorithm.type}`, algorithm);
       const { privateKey, publicKey } = generatePeerKeys();
-      const shared = await gateway.keys.deriveSharedSecret({
+      const sharedSecret = await gateway.keys.deriveSharedSecret({
         keyId: generated.keyId,
         peerPublicKey: publicKey.export({ format: 'der', type: 'spki' }),
       });
       assert.deepEqual(
-        Buffer.from(shared),
+        Buffer.from(sharedSecret),
         diffieHellman({ privateKey, publicKey: parsePublicKey(generated.publicKey) }),
       );
       const other = generateKeyPairSync('ec', { namedCurve: 'P-384' }).publicKey;
@@ -121,9 +121,9 @@ describe('the keys process', () => {
     const generated = await generateKey('unwrap', { type: 'rsa', bits: 2048 });
     const key = parsePublicKey(generated.publicKey);
     const secret = randomBytes(32);
-    const good = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
+    const pkcs1 = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, secret);
     const request = { keyId: 'unwrap', transport: { scheme: 'rsa-pkcs1' }, lengthBytes: 32 } as const;
-    assert.deepEqual(Buffer.from(await gateway.keys.unwrapRsa({ ...request, ciphertext: good })), secret);
+    assert.deepEqual(Buffer.from(await gateway.keys.unwrapRsa({ ...request, ciphertext: pkcs1 })), secret);
     const wrongLength = publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, randomBytes(24));
     const random = await gateway.keys.unwrapRsa({ ...request, ciphertext: wrongLength });
     assert.equal(random.length, 32);
@@ -131,22 +131,25 @@ describe('the keys process', () => {
       { key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' },
       secret,
     );
-    const opened = await gateway.keys.unwrapRsa({
+    const unwrapped = await gateway.keys.unwrapRsa({
       keyId: 'unwrap',
       transport: { scheme: 'rsa-oaep', hash: 'sha256', mgfHash: 'sha256' },
       ciphertext: oaep,
       lengthBytes: 32,
     });
-    assert.deepEqual(Buffer.from(opened), secret);
+    assert.deepEqual(Buffer.from(unwrapped), secret);
   });
 
   it('imports a PKCS#8 key, and rejects one that is invalid, too short or inconsistent', async () => {
     const importKey = (keyId: string, pkcs8: Uint8Array) =>
       gateway.keys.importPrivateKey({ pkcs8, subject: SUBJECT, eventRef: keyEventRef(keyId) });
-    const good = generateKeyPairSync('rsa', { modulusLength: 2048 });
-    const pkcs8 = good.privateKey.export({ format: 'der', type: 'pkcs8' });
+    const keyPair = generateKeyPairSync('rsa', { modulusLength: 2048 });
+    const pkcs8 = keyPair.privateKey.export({ format: 'der', type: 'pkcs8' });
     const imported = await importKey('imported', pkcs8);
-    assert.deepEqual(Buffer.from(imported.publicKey), good.publicKey.export({ format: 'der', type: 'spki' }));
+    assert.deepEqual(
+      Buffer.from(imported.publicKey),
+      keyPair.publicKey.export({ format: 'der', type: 'spki' }),
+    );
     await assert.rejects(importKey('bad-1', randomBytes(100)), { code: 'malformed' });
     const short = generateKeyPairSync('rsa', { modulusLength: 768 }).privateKey;
     await assert.rejects(importKey('bad-2', short.export({ format: 'der', type: 'pkcs8' })), {

@@ -83,7 +83,7 @@ const getSmime = (address: string) =>
   selectCurrentSmimeKeys(parts.models, address, Date.now(), 0) ?? assert.fail();
 const getIssuer = ({ certificate }: { certificate: string }) =>
   parts.models.certificates.get(certificate)?.authorityId;
-const outcomes = (rows: readonly KeyReplacementRow[]) =>
+const listOutcomes = (rows: readonly KeyReplacementRow[]) =>
   rows.map(({ owner, outcome }) => `${owner} ${outcome}`);
 
 async function resolveRecords({ name }: { name: string }) {
@@ -209,13 +209,13 @@ describe('keys that only one token has', () => {
     const positionBeforePreview = models.position;
     const preview = await runReplaceKeys([], true);
     assert.deepEqual(
-      outcomes(preview.rows),
+      listOutcomes(preview.rows),
       EVERY_OWNER.map((owner) => `${owner} planned`),
     );
     assert.equal(models.position, positionBeforePreview);
     const { isOk, rows } = await runReplaceKeys();
     assert.deepEqual(
-      outcomes(rows),
+      listOutcomes(rows),
       EVERY_OWNER.map((owner) => `${owner} replaced`),
     );
     assert.equal(isOk, true);
@@ -247,13 +247,13 @@ describe('keys that only one token has', () => {
     isPair = false;
     assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
     const { rows } = await runReplaceKeys([ANNA]);
-    assert.deepEqual(outcomes(rows), [`${ANNA} replaced`]);
+    assert.deepEqual(listOutcomes(rows), [`${ANNA} replaced`]);
     assert.match(rows[0]!.note, /stored in the event log/);
     assert.notEqual(getSmime(ANNA).signature.keyId, old.signature.keyId);
     assert.equal(getSmime(ANNA).encryption.keyId, old.encryption.keyId);
   });
 
-  it('are not reissued in bulk, and no mail is released, if that needs four-eyes approval', async (t) => {
+  it('are not reissued in bulk, and no message is released, if that needs four-eyes approval', async (t) => {
     await setKeyStorage({ ...NONE_IN_HSM, signing: true });
     for (const address of [ANNA, 'bert@example.org'])
       await createKeys(parts, { address, technology: 'smime' }, asActor());
@@ -261,7 +261,7 @@ describe('keys that only one token has', () => {
     t.mock.method(parts.models.approvals, 'isRequiredFor', () => true);
     quarantine = [{ holdId: 'a', reason: KEY_NOT_IN_HSM_MESSAGE, rule: null }];
     const { isOk, rows } = await runReplaceKeys();
-    assert.deepEqual(outcomes(rows), [`${ANNA} skipped`, 'bert@example.org skipped']);
+    assert.deepEqual(listOutcomes(rows), [`${ANNA} skipped`, 'bert@example.org skipped']);
     assert.match(rows[0].note, /sealgate reissue start/);
     assert.equal(isOk, false);
     assert.equal(quarantine.length, 1);
@@ -278,7 +278,7 @@ describe('keys that only one token has', () => {
       { type: 'RemoveMailDomain' },
       asActor(),
     );
-    assert.deepEqual(outcomes((await runReplaceKeys([ANNA])).rows), []);
+    assert.deepEqual(listOutcomes((await runReplaceKeys([ANNA])).rows), []);
     assert.deepEqual(
       parts.models.ownKeys.listByAddress(ANNA).map(({ status }) => status),
       ['active'],
@@ -317,7 +317,7 @@ describe('keys that only one token has', () => {
     assert.match(rows[0]?.note ?? '', /sealgate keys request anna@example.org/);
     assert.deepEqual(getSmime(ANNA), old);
     await importExternalCertificate(ANNA);
-    assert.deepEqual(outcomes((await runReplaceKeys()).rows), [`${ANNA} retired`]);
+    assert.deepEqual(listOutcomes((await runReplaceKeys()).rows), [`${ANNA} retired`]);
     assert.deepEqual(await runReplaceKeys(), { isOk: true, rows: [] });
   });
 
@@ -327,12 +327,12 @@ describe('keys that only one token has', () => {
     await installExternalCa();
     await setKeyStorage(NONE_IN_HSM);
     const { isOk, rows } = await runReplaceKeys();
-    assert.deepEqual(outcomes(rows), ['people-2 replaced', 'people-3 skipped']);
+    assert.deepEqual(listOutcomes(rows), ['people-2 replaced', 'people-3 skipped']);
     assert.match(rows[1]!.note, /sealgate ca request/);
     assert.equal(isOk, false);
     assert.equal(parts.models.cas.issuing.people, 'people-3');
     assert.equal(findProofCaChain(parts.models, Date.now())[0]?.facts.authorityId, 'people-4');
-    assert.deepEqual(outcomes((await runReplaceKeys()).rows), ['people-3 skipped']);
+    assert.deepEqual(listOutcomes((await runReplaceKeys()).rows), ['people-3 skipped']);
   });
 });
 
@@ -342,7 +342,7 @@ describe('lost keys', () => {
     await loseToken();
     isPair = false;
     const beforeIssuer = await runReplaceKeys([ANNA]);
-    assert.deepEqual(outcomes(beforeIssuer.rows), Array(3).fill(`${ANNA} skipped`));
+    assert.deepEqual(listOutcomes(beforeIssuer.rows), Array(3).fill(`${ANNA} skipped`));
     assert.match(beforeIssuer.rows[0]!.note, /first run: sealgate hsm replace-keys people-2/);
 
     const virus = { holdId: 'b', reason: 'a virus', rule: null };
@@ -352,7 +352,7 @@ describe('lost keys', () => {
     ];
     const { isOk, rows } = await runReplaceKeys();
     assert.deepEqual(
-      outcomes(rows),
+      listOutcomes(rows),
       EVERY_OWNER.map((owner) => `${owner} replaced`),
     );
     assert.equal(isOk, true);
@@ -381,7 +381,7 @@ describe('lost keys', () => {
     await importExternalCertificate(ANNA);
     await loseToken();
     const { isOk, rows } = await runReplaceKeys();
-    assert.deepEqual(outcomes(rows), [`${ANNA} pending`]);
+    assert.deepEqual(listOutcomes(rows), [`${ANNA} pending`]);
     assert.equal(isOk, false);
     assert.equal(getIssuer(getSmime(ANNA).signature), 'people-1');
   });
@@ -402,7 +402,7 @@ describe('lost keys', () => {
     assert.deepEqual(new Set(unnamed.rows.map(({ outcome }) => outcome)), new Set(['skipped']));
     assert.match(unnamed.rows.find(({ owner }) => owner === ROOT_CA_ID)?.note ?? '', /replace-keys internal/);
     const { isOk, rows } = await runReplaceKeys([ROOT_CA_ID, 'all']);
-    assert.deepEqual(outcomes(rows), [
+    assert.deepEqual(listOutcomes(rows), [
       'internal replaced',
       'people-2 unneeded',
       'servers-2 unneeded',
@@ -428,7 +428,7 @@ describe('a new root', () => {
     await loseToken();
   }
   const assertRootReplaced = async () =>
-    assert.deepEqual(outcomes((await runReplaceKeys([ROOT_CA_ID])).rows), ['internal replaced']);
+    assert.deepEqual(listOutcomes((await runReplaceKeys([ROOT_CA_ID])).rows), ['internal replaced']);
   const createSmime = (address: string) => createKeys(parts, { address, technology: 'smime' }, asActor());
 
   it("renews the servers' certificates at once", async (t) => {
@@ -462,7 +462,7 @@ describe('a new root', () => {
     });
     const { models, validator } = parts;
     const old = getSmime(ANNA);
-    const oldOfDomain = getSmime(domainKeysAddress(DOMAIN));
+    const oldDomainKeys = getSmime(domainKeysAddress(DOMAIN));
     const toDer = ({ certificate }: { certificate: string }) =>
       fromBase64Url(models.certificates.get(certificate)!.facts.der);
     stage.advance(-60_000); // As if they were issued while the new CAs' keys were being generated.
@@ -481,7 +481,7 @@ describe('a new root', () => {
     const provision = async (address: string) => void (await createSmime(address));
     const sent = await collectKeysToSend({ ...parts, provision }, ANNA, ['smime']);
     assert.equal(getIssuer(getSmime(ANNA).signature), 'people-3');
-    assert.ok(!sent.certificates.some((der) => Buffer.compare(der, toDer(oldOfDomain.encryption)) === 0));
+    assert.ok(!sent.certificates.some((der) => Buffer.compare(der, toDer(oldDomainKeys.encryption)) === 0));
     assert.equal(await renewUserCertificates(parts, parts.ca, models, asActor(), assert.fail), 1);
     await awaitReadModels(parts);
     assert.equal(getIssuer(getSmime(domainKeysAddress(DOMAIN)).signature), 'people-3');
@@ -503,9 +503,9 @@ describe('a new root', () => {
   it('replaces the OpenPGP company key, and the retired one is no longer listed', async () => {
     const listCompanyKey = async () => (await domainKeysService(parts).list()).company?.id;
     await loseRootAfter(() => createKeys(parts, { address: ANNA, technology: 'openpgp' }, asActor()));
-    const old = (await listCompanyKey()) ?? assert.fail();
+    const oldKeyId = (await listCompanyKey()) ?? assert.fail();
     await assertRootReplaced();
-    assert.notEqual((await listCompanyKey()) ?? assert.fail('no successor'), old);
+    assert.notEqual((await listCompanyKey()) ?? assert.fail('no successor'), oldKeyId);
 
     await replaceRoot(parts, SETTINGS, async () => [], asActor()); // As the setup wizard does.
     await awaitReadModels(parts);

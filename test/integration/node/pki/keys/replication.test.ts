@@ -261,7 +261,7 @@ describe('a replicated key', () => {
     }
   });
 
-  it('is not sent to a gateway that asks for a key with the same ID to be generated', async () => {
+  it('is not sent to a gateway that requests a new key with the same ID', async () => {
     downGateways.add(TWO);
     const key = await generate(ONE);
     downGateways.clear();

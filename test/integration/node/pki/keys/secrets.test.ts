@@ -44,7 +44,7 @@ describe('secrets of the keys process', () => {
       eventRef: keyEventRef(keyId),
     });
     recordKey(ledger, keyEventRef(keyId), imported.secret);
-    return { privateKey, made: imported };
+    return { privateKey, imported };
   }
 
   it('never appear unencrypted in a file, vault value, event or log line (canary)', async () => {
@@ -59,9 +59,9 @@ describe('secrets of the keys process', () => {
     recordKey(ledger, keyEventRef('canary-pgp'), openPgp.secret);
     const { d, p, q } = privateKey.export({ format: 'jwk' });
     const canaries = [d, p, q].map((part) => Buffer.from(part as string, 'base64url'));
-    const node = createPrivateKey(readFileSync(join(gateway.layout.keys, 'node.key')));
-    const nodeSecret = Buffer.from(node.export({ format: 'jwk' }).d as string, 'base64url');
-    const places = [
+    const nodeKey = createPrivateKey(readFileSync(join(gateway.layout.keys, 'node.key')));
+    const nodeSecret = Buffer.from(nodeKey.export({ format: 'jwk' }).d as string, 'base64url');
+    const locations = [
       ...filesBelow(gateway.layout.root).map((path) => [path, readFileSync(path)] as const),
       ...[...ledger.values].map(([name, value]) => [name, Buffer.from(value)] as const),
       ...[...ledger.events.values()]
@@ -69,16 +69,16 @@ describe('secrets of the keys process', () => {
         .map((event) => [event.stream, Buffer.from(event.payload)] as const),
       ['log', Buffer.from(gateway.logged.join('\n'))] as const,
     ];
-    assert.ok(places.length > 8, 'there are files, vault values and events to search');
-    for (const [where, content] of places) {
+    assert.ok(locations.length > 8, 'there are files, vault values and events to search');
+    for (const [location, content] of locations) {
       for (const canary of canaries) {
         const forms = [
           canary,
           ...['hex', 'base64', 'base64url'].map((e) => Buffer.from(canary.toString(e as 'hex').slice(0, 40))),
         ];
-        for (const form of forms) assert.equal(content.indexOf(form), -1, where);
+        for (const form of forms) assert.equal(content.indexOf(form), -1, location);
       }
-      assert.equal(content.indexOf(nodeSecret), -1, where);
+      assert.equal(content.indexOf(nodeSecret), -1, location);
     }
     const sealed = Buffer.from(openPgp.secret.ciphertext);
     await assert.rejects(readPrivateKey({ binaryKey: sealed }));
@@ -102,7 +102,7 @@ describe('secrets of the keys process', () => {
   });
 
   it('cannot be decrypted in another event, version or kind, or under another name in the vault', async () => {
-    const { made: imported } = await importKey('original');
+    const { imported } = await importKey('original');
     recordKey(ledger, keyEventRef('moved'), imported.secret);
     recordKey(ledger, { ...keyEventRef('original'), kind: 'KeyImported' }, imported.secret);
     await gateway.restart();
@@ -121,11 +121,11 @@ describe('secrets of the keys process', () => {
   it('are not served to a client without the right IPC token', async () => {
     const wrongTokenFile = join(gateway.layout.root, 'wrong.token');
     writeFileSync(wrongTokenFile, randomBytes(32).toString('base64url'));
-    const stranger = createIpcClient(gateway.layout.keysSocket, wrongTokenFile);
-    await assert.rejects(stranger.call('mac', { purpose: 'status-header', data: tbs }), {
+    const unauthorized = createIpcClient(gateway.layout.keysSocket, wrongTokenFile);
+    await assert.rejects(unauthorized.call('mac', { purpose: 'status-header', data: tbs }), {
       code: 'disconnected',
     });
-    stranger.close();
+    unauthorized.close();
   });
 
   it('are left untouched if the node key differs, and the process does not start', async () => {
@@ -136,24 +136,26 @@ describe('secrets of the keys process', () => {
   });
 
   it('survive a restart: spooled messages still decrypt, and the MAC of the status header is unchanged', async () => {
-    const spool = readFileSync(gateway.layout.spoolPublicKey);
+    const spoolKey = readFileSync(gateway.layout.spoolPublicKey);
     const fileKey = randomBytes(32);
-    const box = sealToPublicKey(spool, fileKey);
-    const mark = { purpose: 'status-header', data: Buffer.from('X-Status: valid') } as const;
-    const macBefore = await gateway.keys.mac(mark);
+    const box = sealToPublicKey(spoolKey, fileKey);
+    const macRequest = { purpose: 'status-header', data: Buffer.from('X-Status: valid') } as const;
+    const macBefore = await gateway.keys.mac(macRequest);
     await gateway.restart();
     assert.deepEqual(Buffer.from(await gateway.keys.openSealedKey({ box })), fileKey);
-    assert.deepEqual(await gateway.keys.mac(mark), macBefore);
+    assert.deepEqual(await gateway.keys.mac(macRequest), macBefore);
     await assert.rejects(gateway.keys.openSealedKey({ box: box.subarray(1) }), { code: 'malformed' });
   });
 
   it('are unavailable if the process stays down, but a call waits for a restart', async () => {
-    const impatient = createKeysClient(
+    const shortTimeoutClient = createKeysClient(
       { ...gateway.layout, keysSocket: join(gateway.layout.root, 'none.sock') },
       1,
     );
-    await assert.rejects(impatient.mac({ purpose: 'status-header', data: tbs }), { code: 'unavailable' });
-    impatient.close();
+    await assert.rejects(shortTimeoutClient.mac({ purpose: 'status-header', data: tbs }), {
+      code: 'unavailable',
+    });
+    shortTimeoutClient.close();
     const restarting = gateway.restart();
     await gateway.keys.mac({ purpose: 'status-header', data: tbs });
     await restarting;

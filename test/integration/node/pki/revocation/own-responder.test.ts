@@ -22,10 +22,10 @@ import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { freePort } from '#test/support/free-port.ts';
 import {
+  root as createRoot,
   DAY,
   pem,
   publicDer,
-  root as strangeRoot,
   userCertificate,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { aiaExtension, opensslResponder } from '#test/support/node/pki/revocation/openssl-responder.ts';
@@ -34,14 +34,14 @@ import { meta, type ValidateStage, validateStage } from './validate-stage.ts';
 const run = promisify(execFile);
 let stage: ValidateStage;
 let alice: X509Certificate;
-let issuing: X509Certificate;
+let issuingCa: X509Certificate;
 let root: X509Certificate;
 
 before(async () => {
   stage = await validateStage();
-  alice = await stage.enrolled('alice');
-  issuing = stage.findIssuer(alice);
-  root = stage.findIssuer(issuing);
+  alice = await stage.enroll('alice');
+  issuingCa = stage.findIssuer(alice);
+  root = stage.findIssuer(issuingCa);
 });
 after(() => stage?.stop());
 
@@ -76,34 +76,34 @@ async function buildRequest(certificate: X509Certificate, issuer: X509Certificat
   return readFileSync(file);
 }
 
-describe('a response about one of our certificates', () => {
+describe('a response about a certificate from the built-in CA', () => {
   it('is good for a valid certificate, and verifies under the root', async () => {
-    const output = await queryResponder(alice, issuing);
+    const output = await queryResponder(alice, issuingCa);
     assert.match(output, /Response verify OK/);
     assert.match(output, /leaf\.pem: good/);
     assert.doesNotMatch(output, /WARNING/);
   });
   it('identifies the certificate by SHA-256 if the request does', async () => {
-    assert.match(await queryResponder(alice, issuing, '-sha256'), /Response verify OK .*leaf\.pem: good/);
+    assert.match(await queryResponder(alice, issuingCa, '-sha256'), /Response verify OK .*leaf\.pem: good/);
   });
   it('is revoked from the moment that the revocation is recorded', async () => {
-    const bob = await stage.enrolled('bob');
-    assert.match(await queryResponder(bob, issuing), /leaf\.pem: good/);
-    await stage.authority.revoke(bob.sha256, 'keyCompromise', meta());
-    assert.match(await queryResponder(bob, issuing), /leaf\.pem: revoked .*Reason: keyCompromise/);
+    const bob = await stage.enroll('bob');
+    assert.match(await queryResponder(bob, issuingCa), /leaf\.pem: good/);
+    await stage.ca.revoke(bob.sha256, 'keyCompromise', meta());
+    assert.match(await queryResponder(bob, issuingCa), /leaf\.pem: revoked .*Reason: keyCompromise/);
   });
   it('is signed for the parent CA if the certificate is a CA certificate', async () => {
-    assert.match(await queryResponder(issuing, root), /Response verify OK .*leaf\.pem: good/);
+    assert.match(await queryResponder(issuingCa, root), /Response verify OK .*leaf\.pem: good/);
   });
   it("is unknown for a certificate that was signed with the CA's key but never recorded", async () => {
     const ports = { ledger: stage.ledger, keys: stage.keys };
-    const authority = (await findIssuingCa(ports, 'servers')) ?? assert.fail('no authority');
-    const { certificate: issuer, facts } = authority;
-    const publicKey = publicDer(strangeRoot().key);
+    const serversCa = (await findIssuingCa(ports, 'servers')) ?? assert.fail('no issuing CA for servers');
+    const { certificate: issuer, facts } = serversCa;
+    const publicKey = publicDer(createRoot().key);
     const request = { issuer, hostname: 'stolen.example.org', publicKey, validityDays: 90, atMs: Date.now() };
     const forged = await issueServerCertificate(
       { ...request, crlUrl: facts.crlUrl },
-      createCaSigner(ports, authority),
+      createCaSigner(ports, serversCa),
     );
     assert.match(await queryResponder(forged, issuer), /leaf\.pem: unknown/);
   });
@@ -113,7 +113,7 @@ describe('a response about an external certificate', () => {
   const from = Date.now() - DAY;
   const to = Date.now() + 10 * DAY;
   const validity = { notBefore: from, notAfter: to };
-  const partnerCa = strangeRoot({ name: 'Partners', ...validity });
+  const partnerCa = createRoot({ name: 'Partners', ...validity });
   let certificates: X509Certificate[] = [];
   let stop: () => Promise<void>;
 
@@ -174,7 +174,7 @@ describe('a response about an external certificate', () => {
 
 describe('OCSP over HTTP', () => {
   it('a request can be in the path, and the response can be cached for an hour', async () => {
-    const encodedRequest = (await buildRequest(alice, issuing)).toString('base64');
+    const encodedRequest = (await buildRequest(alice, issuingCa)).toString('base64');
     for (const path of [encodedRequest, encodeURIComponent(encodedRequest)]) {
       const httpResponse = await fetch(`${stage.url}${path}`);
       assert.equal(httpResponse.headers.get('content-type'), 'application/ocsp-response');
@@ -194,9 +194,9 @@ describe('OCSP over HTTP', () => {
     assert.equal(readOcspResponse(Buffer.from(await response.arrayBuffer())), 'malformed request');
   });
   it('a request about an unknown CA is rejected', async () => {
-    const stranger = strangeRoot({ name: 'Nobody' });
+    const unknownCa = createRoot({ name: 'Nobody' });
     assert.match(
-      await queryResponder(userCertificate(stranger).certificate, stranger.certificate),
+      await queryResponder(userCertificate(unknownCa).certificate, unknownCa.certificate),
       /unauthorized/,
     );
   });
@@ -206,11 +206,11 @@ describe('the socket for public requests', () => {
   it('serves OCSP requests, and no other call', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
     try {
-      const request = await buildRequest(alice, issuing);
+      const request = await buildRequest(alice, issuingCa);
       const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
       const parsed = readOcspResponse(response);
       assert.ok(typeof parsed !== 'string');
-      assert.ok(isSameId(parsed.responses[0]!.id, createCertificateId(alice, issuing)));
+      assert.ok(isSameId(parsed.responses[0]!.id, createCertificateId(alice, issuingCa)));
       await assert.rejects(
         client.call('getPathStatuses', { path: [], otherCertificates: [], timeoutMs: 0 }),
         {

@@ -138,14 +138,14 @@ const RESPONDERS: readonly Row[] = [
 
 async function checkStatus(
   respond: Respond,
-  lists: ReadonlyMap<string, Uint8Array> = new Map(),
+  crls: ReadonlyMap<string, Uint8Array> = new Map(),
 ): Promise<string> {
   const exchange = async ({ body }: { readonly body?: Uint8Array | undefined }) => {
     const bytes = respond(readOcspRequest(body ?? new Uint8Array()));
     return { kind: 'ok', status: 200, headers: {}, bytes } as const;
   };
   const clock = (): number => nowMs;
-  const ports = { ...localStatusPorts(lists, clock), responders: createOcspClient({ exchange }, clock) };
+  const ports = { ...localStatusPorts(crls, clock), responders: createOcspClient({ exchange }, clock) };
   const { certificate: issuer } = ca;
   const request = { certificate: ann.certificate, issuer, anchor: issuer, otherCertificates: [] };
   return (await checkCertificateStatus(ports, request, 1000)).kind;
@@ -153,8 +153,8 @@ async function checkStatus(
 
 function checkWithOpenssl(respond: Respond): string {
   return inFolder((folder) => {
-    const file = (name: string, octets: string | Uint8Array): string => {
-      writeFileSync(join(folder, name), octets);
+    const file = (name: string, content: string | Uint8Array): string => {
+      writeFileSync(join(folder, name), content);
       return join(folder, name);
     };
     const request = writeOcspRequest(createCertificateId(ann.certificate, ca.certificate), randomBytes(16));
@@ -164,30 +164,24 @@ function checkWithOpenssl(respond: Respond): string {
       '-respin',
       file('response', respond(readOcspRequest(request))),
     ];
-    const authority = file('ca.pem', pem(ca.certificate.der));
+    const caFile = file('ca.pem', pem(ca.certificate.der));
     const run = (...args: readonly string[]): string => {
-      const allArgs = ['ocsp', ...inputArgs, '-CAfile', authority, ...args];
+      const allArgs = ['ocsp', ...inputArgs, '-CAfile', caFile, ...args];
       const { stdout, stderr } = spawnSync('openssl', allArgs, { encoding: 'utf8' });
       return stderr + stdout;
     };
     // Given a certificate, it puts its own nonce into the request, so the comparison is made without one.
     if (!/Response verify OK/.test(run())) return 'unknown';
-    const output = run(
-      '-no_nonce',
-      '-issuer',
-      authority,
-      '-cert',
-      file('leaf.pem', pem(ann.certificate.der)),
-    );
+    const output = run('-no_nonce', '-issuer', caFile, '-cert', file('leaf.pem', pem(ann.certificate.der)));
     return (!/times invalid/i.test(output) && /leaf\.pem: (good|revoked)/.exec(output)?.[1]) || 'unknown';
   });
 }
 
-for (const [what, rows] of Object.entries({
+for (const [title, rows] of Object.entries({
   'an OCSP response': RESPONSES,
   'the signer of an OCSP response': RESPONDERS,
 })) {
-  describe(what, () => {
+  describe(title, () => {
     for (const [rule, status, respond, opensslDifference] of rows) {
       it(`${status}: ${rule}`, async () => {
         assert.equal(await checkStatus(respond), status);
@@ -208,18 +202,18 @@ it('a response counts while its responder is not revoked', async () => {
   );
 });
 
-it('a responder that rejects nonces is asked once more without one', async () => {
-  for (const refusal of ['unauthorized', 'malformed-request'] as const) {
+it('a responder that rejects nonces is queried once more without one', async () => {
+  for (const errorStatus of ['unauthorized', 'malformed-request'] as const) {
     assert.equal(
       await checkStatus((request) =>
-        request.nonce ? writeOcspErrorResponse(refusal) : respondWith()(request),
+        request.nonce ? writeOcspErrorResponse(errorStatus) : respondWith()(request),
       ),
       'good',
     );
     let requests = 0;
     const respondWithError = (): Uint8Array => {
       requests += 1;
-      return writeOcspErrorResponse(refusal);
+      return writeOcspErrorResponse(errorStatus);
     };
     assert.equal(await checkStatus(respondWithError), 'unknown');
     assert.equal(requests, 2);

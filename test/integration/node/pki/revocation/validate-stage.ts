@@ -25,14 +25,14 @@ export interface ValidateStage {
   readonly layout: Layout;
   readonly ledger: LedgerClient;
   readonly keys: KeysClient;
-  readonly authority: CertificateAuthority;
+  readonly ca: CertificateAuthority;
   /** The OCSP URL. */
   readonly url: string;
   readonly models: ReadModels;
   /** Resolves when `models` has everything that is recorded so far. */
   refresh(): Promise<void>;
-  /** A user's signing certificate. */
-  enrolled(name: string): Promise<X509Certificate>;
+  /** Enrols a user, and returns the signing certificate. */
+  enroll(name: string): Promise<X509Certificate>;
   /** The certificate of the CA that issued this one. */
   findIssuer(certificate: X509Certificate): X509Certificate;
   stop(): Promise<void>;
@@ -45,8 +45,8 @@ export async function validateStage(): Promise<ValidateStage> {
   const log = pino({ level: 'silent' });
   const keysProcess = await runKeys(layout, ledger, log);
   const keys = createKeysClient(layout);
-  const authority = createCertificateAuthority({ ledger, keys }, SETTINGS);
-  await authority.ensure(meta());
+  const ca = createCertificateAuthority({ ledger, keys }, SETTINGS);
+  await ca.ensure(meta());
   const domainSettings = { enrolAtFirstNeed: true, certificatesPerPerson: 'two', language: 'en' } as const;
   const add = {
     type: 'AddMailDomain',
@@ -73,23 +73,23 @@ export async function validateStage(): Promise<ValidateStage> {
     layout,
     ledger,
     keys,
-    authority,
+    ca,
     url: `http://127.0.0.1:${port}/`,
     models,
     refresh,
-    async enrolled(name) {
-      const result = await authority.enrol({ address: `${name}@example.org`, name }, meta());
+    async enroll(name) {
+      const result = await ca.enrol({ address: `${name}@example.org`, name }, meta());
       if (result.kind === 'refused') throw new Error(result.refusal);
       await refresh();
       const known = models.certificates.get(result.smime.signature.certificate);
       return readCertificate(fromBase64Url(known?.facts.der ?? ''));
     },
     findIssuer(certificate) {
-      const own = [...models.cas.listActive()];
-      const issuer = own
+      const activeCas = [...models.cas.listActive()];
+      const issuer = activeCas
         .map(({ facts }) => readCertificate(fromBase64Url(facts.der)))
         .find((candidate) => certificate.isSignedBy(candidate));
-      if (!issuer) throw new Error('no authority of ours');
+      if (!issuer) throw new Error('no active CA has issued this certificate');
       return issuer;
     },
     async stop() {

@@ -189,7 +189,7 @@ describe('a download', () => {
     }
   });
 
-  it('reports when a busy server wants to be asked again', async () => {
+  it('reports the Retry-After time of a busy server', async () => {
     const date = 'Sun, 06 Nov 2044 08:49:37 GMT';
     const { url } = await serve((response) => response.writeHead(429, { 'retry-after': date }).end());
     const retryAtMs = Date.parse(date);

@@ -233,7 +233,7 @@ it("does not fall back to Node.js's roots if the list is empty or damaged", () =
   }
 });
 
-it("adds the system's CAs only if Node.js is told to use them", () => {
+it("adds the system's CAs only if Node.js is configured to use them", () => {
   const file = join(ca.folder, 'system.pem');
   writeFileSync(file, ca.root);
   const script =

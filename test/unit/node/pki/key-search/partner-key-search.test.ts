@@ -85,7 +85,7 @@ describe('a key server', () => {
     assert.deepEqual(keySearch.listDueSources(bob, methods), ['Server']);
   });
 
-  it('is queried once for many concurrent messages to the same person', async () => {
+  it('is queried once for many concurrent messages to the same recipient', async () => {
     const { server, keySearch } = createSearch();
     server.respond = async () => keyResponse('key');
     const responses = await Promise.all([1, 2, 3].map(() => keySearch.query('Server', bob, 1000)));

@@ -27,12 +27,12 @@ async function searchSource(
   const fetch = {
     exchange: async ({ url }: { url: string }): Promise<ExchangeResult> => {
       requestedUrls.push(url);
-      const answer = Object.entries(responses).find(([start]) => url.startsWith(start))?.[1];
-      if (answer === undefined) return { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) };
-      return Buffer.isBuffer(answer) ? { kind: 'ok', status: 200, headers: {}, bytes: answer } : answer;
+      const response = Object.entries(responses).find(([prefix]) => url.startsWith(prefix))?.[1];
+      if (response === undefined) return { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) };
+      return Buffer.isBuffer(response) ? { kind: 'ok', status: 200, headers: {}, bytes: response } : response;
     },
   } as unknown as FetchPort;
-  return { requestedUrls, answer: await querySource(keySource, keys, { fetch, address, timeoutMs: 1000 }) };
+  return { requestedUrls, result: await querySource(keySource, keys, { fetch, address, timeoutMs: 1000 }) };
 }
 
 describe('a Web Key Directory', () => {
@@ -40,18 +40,18 @@ describe('a Web Key Directory', () => {
   const name = 'iy9q119eutrkn8s1mk4r39qejnbu3n5q?l=Joe.Doe';
 
   it('is queried at its subdomain, and nowhere else if that exists', async () => {
-    const { requestedUrls, answer } = await searchSource(wkd, {}, 'Joe.Doe@example.org');
+    const { requestedUrls, result } = await searchSource(wkd, {}, 'Joe.Doe@example.org');
     assert.deepEqual(requestedUrls, [
       `https://openpgpkey.example.org/.well-known/openpgpkey/example.org/hu/${name}`,
     ]);
-    assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [] } });
+    assert.deepEqual(result, { kind: 'success', found: { certificates: [], openPgp: [] } });
   });
 
   it('is queried at the domain itself if the subdomain does not exist', async () => {
     const responses = { 'https://openpgpkey.': unknownHost, 'https://example.org/': key };
-    const { requestedUrls, answer } = await searchSource(wkd, responses, 'Joe.Doe@example.org');
+    const { requestedUrls, result } = await searchSource(wkd, responses, 'Joe.Doe@example.org');
     assert.equal(requestedUrls[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
-    assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [key] } });
+    assert.deepEqual(result, { kind: 'success', found: { certificates: [], openPgp: [key] } });
   });
 
   it('is unavailable if its subdomain refuses the connection, unless the subdomain comes from a DNS wildcard', async () => {
@@ -62,13 +62,13 @@ describe('a Web Key Directory', () => {
       'joe@example.org',
     );
     const wildcard = await searchSource(wkd, { 'https://': refused }, 'joe@example.org');
-    assert.equal(ownHost.answer.kind, 'unavailable');
-    assert.equal(wildcard.answer.kind, 'success');
+    assert.equal(ownHost.result.kind, 'unavailable');
+    assert.equal(wildcard.result.kind, 'success');
   });
 
   it('that does not exist is not a failure', async () => {
-    const { answer } = await searchSource(wkd, { 'https://': unknownHost }, 'joe@example.org');
-    assert.equal(answer.kind, 'success');
+    const { result } = await searchSource(wkd, { 'https://': unknownHost }, 'joe@example.org');
+    assert.equal(result.kind, 'success');
   });
 });
 
@@ -89,9 +89,9 @@ describe('a key server', () => {
   it('that fails is not mistaken for one without a key', async () => {
     const busy: ExchangeResult = { kind: 'ok', status: 503, headers: {}, bytes: Buffer.alloc(0) };
     const vks = source({ kind: 'vks', server: 'https://keys.example' });
-    const { requestedUrls, answer } = await searchSource(vks, { 'https://': busy }, 'a@example.org');
+    const { requestedUrls, result } = await searchSource(vks, { 'https://': busy }, 'a@example.org');
     assert.deepEqual(requestedUrls, ['https://keys.example/vks/v1/by-email/a%40example.org']);
-    assert.deepEqual(answer, { kind: 'unavailable', reason: 'HTTP status 503' });
+    assert.deepEqual(result, { kind: 'unavailable', reason: 'HTTP status 503' });
   });
 });
 

@@ -16,11 +16,11 @@ import {
 const DAY_MS = 86_400_000;
 
 /** Has only the fields that the list reads. */
-const certificate = (sha256: string, isAuthority = true, sizeBytes = 900): X509Certificate =>
+const certificate = (sha256: string, isCa = true, sizeBytes = 900): X509Certificate =>
   ({
     sha256,
     der: Buffer.alloc(sizeBytes),
-    extensions: { basicConstraints: { ca: isAuthority }, keyUsage: null },
+    extensions: { basicConstraints: { ca: isCa }, keyUsage: null },
   }) as unknown as X509Certificate;
 
 const signedBy = (fingerprint: string, change: Partial<Verdict> = {}): Verdict => ({
@@ -52,8 +52,8 @@ function listCasAfter(...runs: readonly Scenario[]): SeenCa[] {
   }
 }
 
-const recordMessage = (tracker: UntrustedCaTracker, signer: string, authority: X509Certificate): void => {
-  tracker.recordUntrusted(certificate(signer, false), authority);
+const recordMessage = (tracker: UntrustedCaTracker, signer: string, ca: X509Certificate): void => {
+  tracker.recordUntrusted(certificate(signer, false), ca);
   tracker.recordMessage(signedBy(signer));
 };
 
@@ -100,7 +100,7 @@ describe('the list of CAs awaiting a trust decision', () => {
       const selfSigned = certificate('self');
       tracker.recordUntrusted(selfSigned, selfSigned);
       tracker.recordMessage(signedBy('self'));
-      recordMessage(tracker, 'leaf', certificate('no-authority', false));
+      recordMessage(tracker, 'leaf', certificate('not-a-ca', false));
       recordMessage(tracker, 'huge', certificate('huge', true, 100_000));
     });
     assert.deepEqual(cas, []);

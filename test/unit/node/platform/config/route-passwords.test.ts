@@ -14,9 +14,15 @@ it('uses a password as it was entered, and stops reporting it as missing without
   const data = mkdtempSync(join(tmpdir(), 'sealgate-'));
   t.after(() => rmSync(data, { recursive: true }));
   const route = { domain: '*', host: '[2001:DB8::1]:587', tls: 'verified', user: 'gateway' } as const;
-  const shared = [{ name: 'send.routes', scope: 'cluster', value: JSON.stringify([route]) }] as const;
+  const sharedSettings = [{ name: 'send.routes', scope: 'cluster', value: JSON.stringify([route]) }] as const;
   const text = { text: 'hostname: mail.example.org', findEncodingLoss: () => null };
-  const settings = parseSettingsText(text, join(data, 'sealgate.yaml'), 'sealgate.yaml', data, shared);
+  const settings = parseSettingsText(
+    text,
+    join(data, 'sealgate.yaml'),
+    'sealgate.yaml',
+    data,
+    sharedSettings,
+  );
   assert.match(listIgnoredSettings(settings)[0]?.problem ?? '', /no password/);
 
   const password = ' ]o$u<:b\\"#ß€ ';

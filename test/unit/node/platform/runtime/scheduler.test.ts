@@ -60,9 +60,9 @@ describe('a background job', () => {
   });
 
   it('is retried after a failure, which is logged once per outage', async (t) => {
-    const failures = [true, true, false, true];
+    const outcomes = ['fails', 'fails', 'succeeds', 'fails'];
     const { scheduler, logged, advance } = startSampleJob(t, {
-      run: () => assert.ok(!failures.shift(), 'down'),
+      run: () => assert.ok(outcomes.shift() !== 'fails', 'down'),
     });
     await advance(4);
     await scheduler.stop();

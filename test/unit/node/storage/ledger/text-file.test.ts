@@ -18,15 +18,15 @@ beforeEach(() => rmSync(path, { force: true }));
 const randomText = (bytes: number): string => randomBytes(bytes).toString('base64url');
 const SIZES = [0, 1, 1200, 65_536, 3, 65_537, 1_000_000, 1500, 64_000, 2000];
 
-function putAll(file: TextStore): { text: string; place: number }[] {
+function putAll(file: TextStore): { text: string; location: number }[] {
   return SIZES.flatMap((bytes) => [randomText(bytes), randomText(bytes)]).map((content) => ({
     text: content,
-    place: file.put(content),
+    location: file.put(content),
   }));
 }
 
-function assertContains(file: TextStore, texts: readonly { text: string; place: number }[]): void {
-  for (const entry of texts.toReversed()) assert.equal(file.get(entry.place), entry.text);
+function assertContains(file: TextStore, texts: readonly { text: string; location: number }[]): void {
+  for (const entry of texts.toReversed()) assert.equal(file.get(entry.location), entry.text);
 }
 
 describe('a file of long texts', () => {
@@ -80,7 +80,7 @@ describe('a file of long texts', () => {
     });
     const texts = Array.from({ length: 200 }, () => randomText(1500)).map((content) => ({
       text: content,
-      place: file.put(content),
+      location: file.put(content),
     }));
     assertContains(file, texts);
     assert.throws(() => file.save(), /could not write/);

@@ -23,8 +23,8 @@ afterEach(async () => {
 
 async function readContent(queueId: string): Promise<string> {
   const path = join(folder.layout.queueReady, queueFileName(queueId));
-  const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
-  const content = mail.content();
+  const message = await openQueuedMessage(path, openQueueKey(folder.layout));
+  const content = message.content();
   assert.ok(Buffer.isBuffer(content));
   return content.toString();
 }
@@ -72,10 +72,10 @@ describe('a queued message', () => {
     const chunks = Array.from({ length: 400 }, (_, i) => Buffer.alloc(9000 + i, i));
     await folder.writer.write([{ header, chunks }]);
     const path = join(folder.layout.queueReady, queueFileName(header.queueId));
-    const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
+    const message = await openQueuedMessage(path, openQueueKey(folder.layout));
     const pieces: Buffer[] = [];
-    for await (const piece of mail.content() as AsyncIterable<Buffer>) pieces.push(piece);
-    mail.close();
+    for await (const piece of message.content() as AsyncIterable<Buffer>) pieces.push(piece);
+    message.close();
     assert.ok(Buffer.concat(pieces).equals(Buffer.concat(chunks)));
   });
 
@@ -104,13 +104,13 @@ describe('a queued message', () => {
 
   it('has its hundred copies written a few at a time, and none is queued until the last is written', async () => {
     const countDescriptors = (): number => readdirSync('/proc/self/fd').length;
-    const before = countDescriptors();
+    const baseline = countDescriptors();
     let maxDescriptors = 0;
     const copies = (failing: number | null) =>
       Array.from({ length: 100 }, (_, n) => ({
         header: newCopy({ recipients: [`p${n}@o.example`] }, n).header,
         chunks: (function* (): Generator<Uint8Array> {
-          maxDescriptors = Math.max(maxDescriptors, countDescriptors() - before);
+          maxDescriptors = Math.max(maxDescriptors, countDescriptors() - baseline);
           assert.deepEqual(folder.queued(), []);
           if (n === failing) throw new Error('stage failed');
           yield Buffer.from('text\r\n');

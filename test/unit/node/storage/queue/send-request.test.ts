@@ -30,7 +30,7 @@ async function filesAfterTimeout<Request>(
 }
 
 describe('a request to the `send` process', () => {
-  it('runs once, is answered, and leaves no file', async () => {
+  it('runs once, gets a response, and leaves no file', async () => {
     const folder = newFolder();
     const domains: string[] = [];
     const flush = ({ domain }: { domain: string }) => ({ waiting: domains.push(domain) });
@@ -42,7 +42,7 @@ describe('a request to the `send` process', () => {
     assert.deepEqual(readdirSync(folder), []);
   });
 
-  it('stays on disk after a timeout if it is a queue command, and a late answer leaves no file', async () => {
+  it('stays on disk after a timeout if it is a queue command, and a late response leaves no file', async () => {
     const command = { command: 'each', act: 'delete', domain: 'partner.example', by: 'cli' } as const;
     const [path = '', ...otherFiles] = await filesAfterTimeout(QUEUE_COMMAND, command);
     assert.deepEqual(otherFiles, []);

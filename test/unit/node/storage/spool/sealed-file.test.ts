@@ -51,14 +51,14 @@ function sealWithLateHeader(header: object, headerBytesMax: number, pieces: read
 }
 
 async function openSealed<H>(bytes: Uint8Array): Promise<OpenedFile<H>> {
-  const path = join(folder, 'mail.sgf');
+  const path = join(folder, 'message.sgf');
   writeFileSync(path, bytes);
   return openSealedFile<H>(path, openBox);
 }
 
 /** The next `openSealed` then creates a new file instead of overwriting this one. */
 function unlinkCurrent<F>(file: F): F {
-  rmSync(join(folder, 'mail.sgf'));
+  rmSync(join(folder, 'message.sgf'));
   return file;
 }
 
@@ -80,7 +80,7 @@ describe('a sealed box', () => {
     for (let i = 0; i < box.length; i += 1) {
       const changed = Buffer.from(box);
       changed[i]! ^= 0x40;
-      assert.throws(() => openWithPrivateKey(privateKey, changed), `octet ${i}`);
+      assert.throws(() => openWithPrivateKey(privateKey, changed), `byte ${i}`);
     }
     for (let length = 0; length < box.length; length += 1) {
       assert.throws(() => openWithPrivateKey(privateKey, box.subarray(0, length)), `cut to ${length}`);
@@ -125,21 +125,21 @@ describe('a sealed file', () => {
       fc.array(fc.tuple(fc.nat(3 * CHUNK_BYTES), fc.nat(3 * CHUNK_BYTES)), { maxLength: 6 }),
       fc.constantFrom(sealStreaming, sealWithShortLateHeader, sealAtOnce),
       async (sizeBytes, cuts, ranges, seal) => {
-        const mail = randomBytes(sizeBytes);
+        const message = randomBytes(sizeBytes);
         const points = [0, ...cuts.map((cut) => cut % (sizeBytes + 1)).sort((a, b) => a - b), sizeBytes];
-        const pieces = points.slice(1).map((end, i) => mail.subarray(points[i], end));
+        const pieces = points.slice(1).map((end, i) => message.subarray(points[i], end));
         const header = { v: 1, text: 'Kopf ä' };
         const file = await openSealed(seal(header, pieces));
         try {
           assert.deepEqual(file.header, header);
           assert.equal(file.octets.sizeBytes, sizeBytes);
-          assert.ok(Buffer.concat([...file.octets.chunks()]).equals(mail));
+          assert.ok(Buffer.concat([...file.octets.chunks()]).equals(message));
           for (const range of ranges) {
             const [start, end] = range.map((offset) => offset % (sizeBytes + 1)).sort((a, b) => a - b) as [
               number,
               number,
             ];
-            assert.ok(mail.subarray(start, end).equals(file.octets.slice(start, end)));
+            assert.ok(message.subarray(start, end).equals(file.octets.slice(start, end)));
           }
         } finally {
           file.close();
@@ -201,12 +201,12 @@ describe('a sealed file', () => {
   it('accepts a late header of several chunks, but not one that is too long', async () => {
     const header = { recipients: Array.from({ length: 5000 }, (_, i) => `recipient-${i}@example.org`) };
     const headerBytes = JSON.stringify(header).length;
-    const mail = randomBytes(200_000);
-    const file = await openSealed(sealWithLateHeader(header, headerBytes, [mail]));
+    const message = randomBytes(200_000);
+    const file = await openSealed(sealWithLateHeader(header, headerBytes, [message]));
     assert.deepEqual(file.header, header);
-    assert.ok(Buffer.concat([...file.octets.chunks()]).equals(mail));
+    assert.ok(Buffer.concat([...file.octets.chunks()]).equals(message));
     file.close();
-    assert.throws(() => sealWithLateHeader(header, 1000, [mail]), RangeError);
+    assert.throws(() => sealWithLateHeader(header, 1000, [message]), RangeError);
   });
 
   it('is detected as damaged after any modification, truncation, extension or swap of its chunks', async () => {
@@ -226,7 +226,7 @@ describe('a sealed file', () => {
     for (const offset of [0, 5, 6, 50, front, front + 70_000, intact.length - 1]) {
       const changed = Buffer.from(intact);
       changed[offset]! ^= 1;
-      damaged.push([`octet ${offset}`, changed]);
+      damaged.push([`byte ${offset}`, changed]);
     }
     const lengths = [1, 3, 4, 12, 15, 16, 17, 100].map((less) => intact.length - less);
     for (const length of [0, 4, 60, front, front + 10, front + stride, front + 2 * stride + 4, ...lengths]) {
@@ -239,7 +239,7 @@ describe('a sealed file', () => {
       Buffer.concat([intact.subarray(0, front), chunk(0), chunk(2), chunk(1), chunk(3)]),
     ]);
     damaged.push(['missing', Buffer.concat([intact.subarray(0, front), chunk(0), chunk(2), chunk(3)])]);
-    for (const [what, bytes] of damaged) await assert.rejects(readAll(bytes), what);
+    for (const [name, bytes] of damaged) await assert.rejects(readAll(bytes), name);
     await assert.rejects(readAll(intact.subarray(0, intact.length - 100)), SealedFileError);
   });
 

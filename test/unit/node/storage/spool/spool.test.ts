@@ -62,10 +62,10 @@ describe('the spool', () => {
 
   async function writeToSpool(bytes: Buffer, pieceBytes: number): Promise<string> {
     const spoolId = newSpoolId('n', 1, Date.now());
-    const mail = writer.createFile(spoolId, HEADER_BYTES);
+    const file = writer.createFile(spoolId, HEADER_BYTES);
     for (let offset = 0; offset < bytes.length; offset += pieceBytes)
-      await mail.push(bytes.subarray(offset, offset + pieceBytes));
-    await writer.commit(mail, buildHeader(spoolId, mail.sizeBytes));
+      await file.push(bytes.subarray(offset, offset + pieceBytes));
+    await writer.commit(file, buildHeader(spoolId, file.sizeBytes));
     return spoolId;
   }
 
@@ -89,9 +89,9 @@ describe('the spool', () => {
 
   it('leaves nothing of an aborted message', async () => {
     for (const size of [100, 2_000_000]) {
-      const mail = writer.createFile(newSpoolId('n', 1, 0), HEADER_BYTES);
-      await mail.push(randomBytes(size));
-      mail.abort();
+      const file = writer.createFile(newSpoolId('n', 1, 0), HEADER_BYTES);
+      await file.push(randomBytes(size));
+      file.abort();
     }
     while (readdirSync(folder.layout.spoolIncoming).length > 0) await new Promise(setImmediate);
     assert.deepEqual(readdirSync(folder.layout.spoolReady), []);
@@ -126,10 +126,10 @@ describe('the spool', () => {
 
   it('keeps the bytes of a message whose connection closes while it is being written', async () => {
     const spoolId = newSpoolId('n', 1, Date.now());
-    const mail = writer.createFile(spoolId, HEADER_BYTES);
-    await mail.push(randomBytes(10_000));
-    const committed = writer.commit(mail, buildHeader(spoolId, mail.sizeBytes));
-    mail.abort();
+    const file = writer.createFile(spoolId, HEADER_BYTES);
+    await file.push(randomBytes(10_000));
+    const committed = writer.commit(file, buildHeader(spoolId, file.sizeBytes));
+    file.abort();
     await committed;
     assert.ok(readFileSync(join(folder.layout.spoolReady, `${spoolId}.sgf`)).length > 10_000);
   });
@@ -140,8 +140,8 @@ describe('the spool', () => {
     writeFileSync(join(folder.layout.spoolReady, 'no-mail.txt'), '');
     const notified: SpooledFile[] = [];
     let wake = (): void => {};
-    const reader = createSpoolReader(folder.layout, (mail) => {
-      notified.push(mail);
+    const reader = createSpoolReader(folder.layout, (file) => {
+      notified.push(file);
       wake();
     });
     const waitForNotifications = async (count: number): Promise<void> => {
@@ -149,7 +149,7 @@ describe('the spool', () => {
     };
     await waitForNotifications(2);
     assert.deepEqual(
-      notified.map((mail) => mail.spoolId),
+      notified.map((file) => file.spoolId),
       existingIds.sort(),
     );
     const newId = await writeToSpool(randomBytes(10), 10);
@@ -157,7 +157,7 @@ describe('the spool', () => {
     const path = join(folder.layout.spoolReady, `${newId}.sgf`);
     assert.deepEqual(notified.at(-1), { spoolId: newId, path, sizeBytes: 4096, isRetry: false });
     assert.deepEqual(
-      notified.slice(0, 2).map((mail) => mail.isRetry),
+      notified.slice(0, 2).map((file) => file.isRetry),
       [true, true],
     );
     reader.stop();

@@ -44,7 +44,7 @@ describe('replaceFile', () => {
     assert.equal(readFileSync(path, 'utf8'), 'new');
   });
 
-  it('applies the umask unless told to ignore it', (t) => {
+  it('applies the umask unless ignoreUmask is set', (t) => {
     const path = join(temporaryFolder(t), 'state');
     const umask = process.umask(0o077);
     t.after(() => process.umask(umask));
