@@ -37,12 +37,12 @@ interface SentNotice {
 }
 
 async function collectNotices(
-  mail: string,
+  message: string,
   to = [bob],
   from?: string | null,
   zone?: 'outside',
 ): Promise<SentNotice[]> {
-  const { mails } = await stage.send(mail, to, from, zone);
+  const { mails } = await stage.send(message, to, from, zone);
   const notices = mails.filter(({ kind }) => kind === 'notice');
   return notices.map(({ bytes, to }) => ({ to, bytes, shown: readByPython([bytes])[0]! }));
 }
@@ -168,15 +168,15 @@ describe('an alert', () => {
     assert.deepEqual(await collectNotices(text, [bob], null), []);
     const [mark] = parseHeader(own.bytes, 0)?.fields.filter(({ key }) => key === 'x-sealgate-notice') ?? [];
     assert.ok(mark);
-    const faked = text.replace(/^Message-ID: .*$/m, 'Message-ID: <other@x.example>');
-    assert.equal((await collectNotices(faked, [bob], null)).length, 1);
+    const forged = text.replace(/^Message-ID: .*$/m, 'Message-ID: <other@x.example>');
+    assert.equal((await collectNotices(forged, [bob], null)).length, 1);
   });
 
   it('for one rule is sent at most 20 times an hour, and the last one says how long the pause lasts', async () => {
     const actions = [{ do: 'nothing' }, { do: 'alert', to: [internalSoc] }];
     await stage.publish({ rules: [{ name: 'flood', when: { always: true }, passes: [{ actions }] }] });
     const texts: string[] = [];
-    for (let mail = 0; mail < 22; mail += 1)
+    for (let i = 0; i < 22; i += 1)
       texts.push(...(await collectNotices(buildMessage())).map(({ shown }) => shown.texts.join()));
     assert.equal(texts.length, 20);
     assert.deepEqual(

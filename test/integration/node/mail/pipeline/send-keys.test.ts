@@ -35,8 +35,8 @@ after(async () => {
   await stage?.stop();
 });
 
-async function sendAndRead(mail: string, to = bob): Promise<ShownMail> {
-  const { mails } = await stage.send(mail, [to]);
+async function sendAndRead(message: string, to = bob): Promise<ShownMail> {
+  const { mails } = await stage.send(message, [to]);
   assert.equal(mails.length, 1, 'one message is sent');
   return readByPython([mails[0]!.bytes])[0]!;
 }
@@ -128,8 +128,8 @@ describe('{send_keys}', () => {
 
   const part = (text: string): string => `--b\nContent-Type: text/plain\n\n${text}\n`;
   const bodies: Readonly<Record<string, string>> = {
-    'a mail with files': `Content-Type: multipart/mixed; boundary=b\n\n${part('hello bob')}${part('more')}--b--\n`,
-    'a mail whose end is missing': `Content-Type: multipart/mixed; boundary=b\n\n${part('hello bob')}`,
+    'a message with attachments': `Content-Type: multipart/mixed; boundary=b\n\n${part('hello bob')}${part('more')}--b--\n`,
+    'a message without its closing boundary': `Content-Type: multipart/mixed; boundary=b\n\n${part('hello bob')}`,
     'HTML beside text': `Content-Type: multipart/alternative; boundary=b\n\n${part('hello bob')}--b\nContent-Type: text/html\n\n<p>hello bob\n--b--\n`,
     'a script without a header': '\nhello bob\n',
   };
@@ -174,9 +174,9 @@ describe('{send_keys}', () => {
 describe('keys that cannot be attached to the message', () => {
   const other = 'dora@partner.example';
   const sendForKeyMessage = async (
-    mail: string,
+    message: string,
   ): Promise<{ readonly copies: string[]; readonly keys: ShownMail }> => {
-    const { mails } = await stage.send(mail, [other]);
+    const { mails } = await stage.send(message, [other]);
     const [notice, ...more] = mails.filter(({ kind }) => kind === 'notice');
     assert.ok(notice && more.length === 0);
     const copies = mails.filter(({ kind }) => kind === 'copy').map(({ bytes }) => bytes.toString());
@@ -249,8 +249,12 @@ describe('the sender of {send_keys}', () => {
     await stage.publish(createRuleSet({ do: 'sign' }));
     const { ports } = stage.gateway;
     const request = { address: domainKeysAddress('example.org'), name: 'example.org' };
-    const done = await provisionOpenPgpKey(ports, { ...request, language: 'en' }, meta({ atMs: Date.now() }));
-    assert.ok(done.kind === 'done');
+    const provisioned = await provisionOpenPgpKey(
+      ports,
+      { ...request, language: 'en' },
+      meta({ atMs: Date.now() }),
+    );
+    assert.ok(provisioned.kind === 'done');
     await stage.refresh();
     const received = await sendAndRead(buildMessage('{send_keys_pgp} plans'));
     assert.deepEqual(listFileNames(received), [
@@ -264,11 +268,11 @@ describe('the sender of {send_keys}', () => {
   it('gets a bounce if there are no keys', async () => {
     await stage.publish(createRuleSet({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
     await stage.withdraw('eve@example.org');
-    const mail = buildMessage('{send_keys} plans').replace(alice, 'eve@example.org');
-    const { mails, mail: done } = await stage.send(mail, [bob], 'eve@example.org');
+    const message = buildMessage('{send_keys} plans').replace(alice, 'eve@example.org');
+    const { mails, mail } = await stage.send(message, [bob], 'eve@example.org');
     assert.deepEqual(mails, []);
     assert.deepEqual(
-      done.bounced.map(({ failure }) => failure),
+      mail.bounced.map(({ failure }) => failure),
       ['own-keys-missing'],
     );
   });

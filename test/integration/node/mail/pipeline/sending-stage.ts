@@ -72,9 +72,9 @@ export interface SendingStage {
   /** Brings the read models up to date with the log. */
   refresh(): Promise<void>;
   publish(ruleSet: object): Promise<void>;
-  /** `mail` is the whole message; line endings may be LF. */
+  /** `text` is the whole message; line endings may be LF. */
   send(
-    mail: string,
+    text: string,
     to: readonly string[],
     from?: string | null,
     zone?: Zone,
@@ -85,7 +85,7 @@ export interface SendingStage {
   /** Imports a PEM certificate as an operator. */
   importCertificate(pem: Uint8Array): Promise<void>;
   /** Starts a minute ago and lasts an hour. */
-  appointDeputy(ship: Partial<Delegation> & Pick<Delegation, 'address' | 'deputy'>): Promise<void>;
+  appointDeputy(delegation: Partial<Delegation> & Pick<Delegation, 'address' | 'deputy'>): Promise<void>;
   /** Removes the user's seat. */
   withdraw(address: string): Promise<void>;
   stop(): Promise<void>;
@@ -95,20 +95,20 @@ export async function sendingStage(): Promise<SendingStage> {
   const gateway = await scratchGateway();
   const { ledger, keys } = gateway.ports;
   const models = new ReadModels();
-  const authority = createCertificateAuthority(gateway.ports, SETTINGS);
+  const ca = createCertificateAuthority(gateway.ports, SETTINGS);
   const refresh = async (): Promise<void> => {
     for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
   };
   const publish: SendingStage['publish'] = async (ruleSet) => {
-    const read = parseRuleSet({ version: 1, ...ruleSet });
-    assert.ok('ruleSet' in read, JSON.stringify(read));
+    const parsed = parseRuleSet({ version: 1, ...ruleSet });
+    assert.ok('ruleSet' in parsed, JSON.stringify(parsed));
     const at = Date.now();
-    const save = { type: 'SaveRuleSetDraft', book: read.ruleSet, at } as const;
+    const save = { type: 'SaveRuleSetDraft', book: parsed.ruleSet, at } as const;
     await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta());
     await execute(ledger, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleSetDraft', at }, meta());
     await refresh();
   };
-  await authority.ensure(meta());
+  await ca.ensure(meta());
   await publish(DEFAULT_RULE_SET);
   const nowMs = (): number => Date.now();
   const fetch = { searchDirectory: () => assert.fail('no directory here') };
@@ -122,7 +122,7 @@ export async function sendingStage(): Promise<SendingStage> {
     async provision(address, method) {
       if (!models.users.mayHaveSeat(address)) return;
       const user = { address, name: 'Alice', isOnDemand: true };
-      if (method === 'smime') await authority.enrol(user, meta());
+      if (method === 'smime') await ca.enrol(user, meta());
       else await provisionOpenPgpKey(gateway.ports, { ...user, language: 'en' }, meta());
       await refresh();
     },
@@ -133,8 +133,7 @@ export async function sendingStage(): Promise<SendingStage> {
     findListenerOrganisation: () => null,
     nowMs,
   });
-  const answer = callHandlers<MainPort>({ ...lookups, ...INERT_HANDLERS });
-  const callMain = answer as unknown as CallMain;
+  const callMain = callHandlers<MainPort>({ ...lookups, ...INERT_HANDLERS }) as unknown as CallMain;
   const settings = {
     layout: gateway.layout,
     node: 'gateway-1',
@@ -144,7 +143,7 @@ export async function sendingStage(): Promise<SendingStage> {
   };
   const pdfKeys = createPdfKeysClient(gateway.layout);
   const ports = { settings, callMain, keys, pdfKeys, progressEntries: new Set() } as unknown as PipelinePorts;
-  let mails = 0;
+  let messageCount = 0;
 
   return {
     gateway,
@@ -153,11 +152,11 @@ export async function sendingStage(): Promise<SendingStage> {
     refresh,
     publish,
     async send(text, to, from = alice, zone = 'inside', spooled = {}) {
-      mails += 1;
+      messageCount += 1;
       const octets = toOctets(Buffer.from(text.replace(/\r?\n/g, '\r\n'), 'latin1'));
       const header = {
         v: 1,
-        spoolId: `mail-${mails}`,
+        spoolId: `mail-${messageCount}`,
         envelope: { sender: from, recipients: to.map((address) => ({ address })), dsn: {} },
         session: { zone, listener: zone, receivedAtMs: Date.now(), tls: null },
         ...spooled,
@@ -169,8 +168,8 @@ export async function sendingStage(): Promise<SendingStage> {
       const policy = { ruleSet: compileRuleSet(published.book) };
       const { mail, facts } = await classify(
         parsed.value,
-        async (question) => ({
-          facts: await callMain('facts', { ...question, cachedRuleSets: [] }),
+        async (request) => ({
+          facts: await callMain('facts', { ...request, cachedRuleSets: [] }),
           policy,
           getPolicy: () => policy,
         }),
@@ -178,36 +177,36 @@ export async function sendingStage(): Promise<SendingStage> {
         undefined,
         pdfKeys,
       );
-      const opened = await decryptMessage(mail, facts, () => published.book, ports);
-      const planned = { ...opened, ...planWithFloors(opened, () => policy.ruleSet) };
+      const decrypted = await decryptMessage(mail, facts, () => published.book, ports);
+      const planned = { ...decrypted, ...planWithFloors(decrypted, () => policy.ruleSet) };
       const commands = new Set(Object.values(effectiveCommands(published.book.commands)).flat());
       const { autocrypt = true, detachKeys = false, unpackWinmail } = published.book;
-      const stampPolicy = {
+      const rewritePolicy = {
         commands: () => commands,
         autocrypt,
         detachKeys: () => detachKeys,
         unpackWinmail: () => unpackWinmail,
       };
-      const stamped = await rewriteGroups(
+      const rewritten = await rewriteGroups(
         planned,
         { passwords: new Map(), mailboxes: new Map() },
         facts,
-        stampPolicy,
+        rewritePolicy,
         ports,
       );
-      const done = await protectMessage(stamped, facts, commands, ports);
-      const copies = done.outgoing.flatMap(({ recipients, chunks }) => {
-        const whole = Buffer.from(concatChunks(chunks));
-        return recipients.map(({ address }) => ({ to: address, bytes: whole, kind: 'copy' as const }));
+      const protectedMessage = await protectMessage(rewritten, facts, commands, ports);
+      const copies = protectedMessage.outgoing.flatMap(({ recipients, chunks }) => {
+        const bytes = Buffer.from(concatChunks(chunks));
+        return recipients.map(({ address }) => ({ to: address, bytes, kind: 'copy' as const }));
       });
-      const notices = done.notices.map((notice) => ({
+      const notices = protectedMessage.notices.map((notice) => ({
         to: notice.to,
         bytes: Buffer.from(concatChunks(notice.chunks)),
         kind: 'notice' as const,
       }));
       for (const queued of [...copies, ...notices])
         assert.equal(parseMime(toOctets(queued.bytes)).kind, 'continue');
-      return { mails: [...copies, ...notices], mail: done };
+      return { mails: [...copies, ...notices], mail: protectedMessage };
     },
     async trust(publicKey) {
       const key = await describeKey(publicKey, Date.now());
@@ -236,7 +235,7 @@ export async function sendingStage(): Promise<SendingStage> {
       await execute(ledger, certificateDecider, certificateStream(facts.sha256), command, meta());
       await refresh();
     },
-    async appointDeputy(ship) {
+    async appointDeputy(delegation) {
       const at = Date.now();
       const time = { from: at - 60_000, until: at + 3_600_000 };
       const command = {
@@ -244,10 +243,10 @@ export async function sendingStage(): Promise<SendingStage> {
         ...time,
         keepsMail: true,
         withPrivate: false,
-        ...ship,
+        ...delegation,
         at,
       } as const;
-      await execute(ledger, delegationDecider, delegationStream(ship.address), command, meta());
+      await execute(ledger, delegationDecider, delegationStream(delegation.address), command, meta());
       await refresh();
     },
     async withdraw(address) {

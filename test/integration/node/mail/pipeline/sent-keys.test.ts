@@ -18,13 +18,13 @@ before(async () => {
 after(() => stage?.remove());
 beforeEach(() => stage.sentKeys.splice(0));
 
-const armouredKey = (who: string): string => toCrlf(stage.gpg(['--armor', '--export', who]));
-const withKey = (who: string): string =>
-  multipart('multipart/mixed', PART, `Content-Type: application/pgp-keys\r\n\r\n${armouredKey(who)}`);
+const armouredKey = (address: string): string => toCrlf(stage.gpg(['--armor', '--export', address]));
+const withKey = (address: string): string =>
+  multipart('multipart/mixed', PART, `Content-Type: application/pgp-keys\r\n\r\n${armouredKey(address)}`);
 
-function buildSigned(entity: string, who = bob): string {
+function buildSigned(entity: string, address = bob): string {
   const content = entity.replace(/\r\n$/, '');
-  const signature = stage.gpg(['--local-user', who, '--armor', '--detach-sign'], content);
+  const signature = stage.gpg(['--local-user', address, '--armor', '--detach-sign'], content);
   const part = `Content-Type: application/pgp-signature\r\n\r\n${toCrlf(signature)}`;
   return multipart('multipart/signed; protocol="application/pgp-signature"', content, part);
 }

@@ -22,12 +22,17 @@ before(async () => {
 });
 after(() => stage?.remove());
 
-const signedBy = (who: string, entity = PART): string => clearSigned(entity, stage.cmsSign(entity, [], who));
+const signedBy = (signer: string, entity = PART): string =>
+  clearSigned(entity, stage.cmsSign(entity, [], signer));
 
 /** RFC 3156 §5; `protocol` may be left out. */
-function pgpSigned(entity: string, who = bob, protocol = '; protocol="application/pgp-signature"'): string {
+function pgpSigned(
+  entity: string,
+  signer = bob,
+  protocol = '; protocol="application/pgp-signature"',
+): string {
   const content = entity.replace(/\r\n$/, '');
-  const signature = stage.gpg(['--local-user', who, '--armor', '--detach-sign'], content);
+  const signature = stage.gpg(['--local-user', signer, '--armor', '--detach-sign'], content);
   const part = `Content-Type: application/pgp-signature\r\n\r\n${signature.toString().replace(/\r?\n/g, '\r\n')}`;
   return multipart(`multipart/signed; micalg=pgp-sha512${protocol}`, content, part);
 }

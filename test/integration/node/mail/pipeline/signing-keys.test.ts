@@ -20,9 +20,9 @@ let expiresAtMs: number;
 
 before(async () => {
   gateway = await scratchGateway();
-  const authority = createCertificateAuthority(gateway.ports, SETTINGS);
-  await authority.ensure(meta());
-  await authority.enrol({ address: ALICE, name: 'Alice', isOnDemand: false }, meta());
+  const ca = createCertificateAuthority(gateway.ports, SETTINGS);
+  await ca.ensure(meta());
+  await ca.enrol({ address: ALICE, name: 'Alice', isOnDemand: false }, meta());
   for (const event of await gateway.events()) models.apply(event);
   expiresAtMs = models.users.findEnrolled(ALICE)?.smime?.notAfter ?? 0;
 });

@@ -127,40 +127,43 @@ const stampedAt =
 
 describe('a signature whose certificate has expired', () => {
   it('is not valid by itself', async () => {
-    const mail = await receiveSigned(expired);
-    assert.equal(mail.version.verdict.problem, 'expired');
-    assert.doesNotMatch(mail.report, /timestamp/);
+    const result = await receiveSigned(expired);
+    assert.equal(result.version.verdict.problem, 'expired');
+    assert.doesNotMatch(result.report, /timestamp/);
   });
 
   it('is valid with a time stamp from before the expiry', async () => {
-    const mail = await receiveSigned(expired, stampedAt(nowMs - 2 * DAY));
-    assert.equal(mail.status, 'verified', mail.report);
+    const result = await receiveSigned(expired, stampedAt(nowMs - 2 * DAY));
+    assert.equal(result.status, 'verified', result.report);
     const at = new Date(nowMs - 2 * DAY).toISOString();
-    assert.match(mail.report, new RegExp(`Signed no later than ${at.slice(0, 10)} ${at.slice(11, 16)} UTC`));
-    assert.match(mail.statusLine, new RegExp(`time-stamp=${at.slice(0, 19)}`));
-    assert.match(mail.statusLine, /revocation=unchecked/, 'CRLs omit expired certificates');
+    assert.match(
+      result.report,
+      new RegExp(`Signed no later than ${at.slice(0, 10)} ${at.slice(11, 16)} UTC`),
+    );
+    assert.match(result.statusLine, new RegExp(`time-stamp=${at.slice(0, 19)}`));
+    assert.match(result.statusLine, /revocation=unchecked/, 'CRLs omit expired certificates');
   });
 
   it('is not valid with a time stamp from after the expiry', async () => {
-    const mail = await receiveSigned(expired, stampedAt(nowMs - 1000));
-    assert.equal(mail.version.verdict.problem, 'expired');
-    assert.match(mail.report, /not valid at that time\. Signed no later than /);
+    const result = await receiveSigned(expired, stampedAt(nowMs - 1000));
+    assert.equal(result.version.verdict.problem, 'expired');
+    assert.match(result.report, /not valid at that time\. Signed no later than /);
   });
 
   it('is not valid with an untrusted time stamp, and the recipient is told', async () => {
-    const mail = await receiveSigned(
+    const result = await receiveSigned(
       expired,
       stampedAt(nowMs - 2 * DAY, timeStampCertificate(untrustedRoot, validity)),
     );
-    assert.equal(mail.version.verdict.problem, 'expired');
-    assert.match(mail.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
-    assert.match(mail.statusLine, /time-stamp=not-trusted/);
+    assert.equal(result.version.verdict.problem, 'expired');
+    assert.match(result.report, /timestamp in the signature is from CN=Clock, which is not trusted here/);
+    assert.match(result.statusLine, /time-stamp=not-trusted/);
   });
 
   it('is not valid with a time stamp from a mail signing certificate', async () => {
-    const mail = await receiveSigned(expired, stampedAt(nowMs - 2 * DAY, current));
-    assert.equal(mail.version.verdict.problem, 'expired');
-    assert.equal(mail.version.verdict.timeStamp?.outcome, 'not-trusted');
+    const result = await receiveSigned(expired, stampedAt(nowMs - 2 * DAY, current));
+    assert.equal(result.version.verdict.problem, 'expired');
+    assert.equal(result.version.verdict.timeStamp?.outcome, 'not-trusted');
   });
 });
 
@@ -168,10 +171,10 @@ describe('a signature whose certificate was revoked', () => {
   it('is valid with a time stamp from before the revocation, and the recipient is told of both', async () => {
     const day = new Date(nowMs - DAY).toISOString().slice(0, 10);
     for (const signer of [ceased, withdrawn]) {
-      const mail = await receiveSigned(signer, stampedAt(nowMs - 2 * DAY));
-      assert.equal(mail.status, 'verified', mail.report);
-      assert.match(mail.report, new RegExp(`no later than.*revoked later, on ${day}`));
-      assert.match(mail.statusLine, /revocation=later/);
+      const result = await receiveSigned(signer, stampedAt(nowMs - 2 * DAY));
+      assert.equal(result.status, 'verified', result.report);
+      assert.match(result.report, new RegExp(`no later than.*revoked later, on ${day}`));
+      assert.match(result.statusLine, /revocation=later/);
     }
   });
 
@@ -184,10 +187,10 @@ describe('a signature whose certificate was revoked', () => {
       stampedAt(nowMs - 2 * DAY),
     ],
   };
-  for (const [how, [signer, stamp]] of Object.entries(invalidCases)) {
-    it(`is not valid ${how}`, async () => {
-      const mail = await receiveSigned(signer, stamp);
-      assert.equal(mail.version.verdict.problem, 'revoked', mail.report);
+  for (const [description, [signer, stamp]] of Object.entries(invalidCases)) {
+    it(`is not valid ${description}`, async () => {
+      const result = await receiveSigned(signer, stamp);
+      assert.equal(result.version.verdict.problem, 'revoked', result.report);
     });
   }
   it('is valid with a time stamp from before its invalidity date', async () => {
@@ -201,12 +204,12 @@ describe('an invalid time stamp', () => {
     'from the future': stampedAt(nowMs + DAY),
     'that is malformed': async () => Buffer.from('3003020101', 'hex'),
   };
-  for (const [how, stamp] of Object.entries(invalidStamps)) {
-    it(`is reported, and does not affect a valid signature: ${how}`, async () => {
-      const mail = await receiveSigned(current, stamp);
-      assert.equal(mail.status, 'verified');
-      assert.match(mail.report, /The timestamp in the signature is NOT valid\./);
-      assert.match(mail.statusLine, /time-stamp=wrong/);
+  for (const [description, stamp] of Object.entries(invalidStamps)) {
+    it(`is reported, and does not affect a valid signature: ${description}`, async () => {
+      const result = await receiveSigned(current, stamp);
+      assert.equal(result.status, 'verified');
+      assert.match(result.report, /The timestamp in the signature is NOT valid\./);
+      assert.match(result.statusLine, /time-stamp=wrong/);
       assert.equal((await receiveSigned(expired, stamp)).version.verdict.problem, 'expired');
     });
   }

@@ -23,12 +23,12 @@ import {
 
 const TEXT = 'Content-Type: text/plain\r\n\r\npay 100\r\n';
 let stage: OpeningStage;
-let authority: OpensslCa;
+let ca: OpensslCa;
 let models = new ReadModels();
 
 before(async () => {
-  authority = opensslCa('Unknown');
-  authority.issue('bob', bob);
+  ca = opensslCa('Unknown');
+  ca.issue('bob', bob);
   stage = await openingStage((query) =>
     createCertificateValidator(models, localValidation(Date.now), Date.now).validateSigner(query),
   );
@@ -39,25 +39,22 @@ afterEach(() => {
 });
 after(() => {
   stage?.remove();
-  authority?.remove();
+  ca?.remove();
 });
 
 function signWithSmime(...args: readonly string[]): string {
   const signer = ['-signer', 'bob.pem', '-inkey', 'bob.key', '-certfile', 'issuing.pem'];
-  return clearSigned(
-    TEXT,
-    authority.run(['cms', '-sign', '-binary', '-outform', 'DER', ...signer, ...args], TEXT),
-  );
+  return clearSigned(TEXT, ca.run(['cms', '-sign', '-binary', '-outform', 'DER', ...signer, ...args], TEXT));
 }
 
-const signWithOpenPgp = (by: string, part = TEXT): string =>
+const signWithOpenPgp = (signer: string, part = TEXT): string =>
   multipart(
     'multipart/signed; protocol="application/pgp-signature"',
     part,
-    `Content-Type: application/pgp-signature\r\n\r\n${stage.gpg(['-u', by, '--armor', '--detach-sign'], part)}`,
+    `Content-Type: application/pgp-signature\r\n\r\n${stage.gpg(['-u', signer, '--armor', '--detach-sign'], part)}`,
   );
 
-const readSubject = async (mail: string): Promise<string> => (await stage.read(mail)).subject;
+const readSubject = async (message: string): Promise<string> => (await stage.read(message)).subject;
 const NOT_VALID = '[signature NOT valid] plans';
 
 describe('an S/MIME signature from an unknown CA', () => {
@@ -76,7 +73,7 @@ describe('an S/MIME signature from an unknown CA', () => {
 
   for (const name of ['bob', 'issuing', 'root']) {
     it(`is NOT valid once the certificate "${name}" is distrusted`, async () => {
-      const der = authority.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
+      const der = ca.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
       const facts = toCertificateDetails(readCertificate(der), null);
       const certificate = facts.sha256;
       const at = Date.now();

@@ -70,8 +70,8 @@ const multipartMixed = (part: string): string =>
 const largeMessage = (bytes: number, end: string): string =>
   multipartMixed(file('scan.bin', Buffer.concat([randomBytes(bytes), Buffer.from(end)])));
 
-async function connectTo(t: TestContext, ...rows: object[]) {
-  const { scanners } = scanSettings.parse({ scanners: rows });
+async function connectTo(t: TestContext, ...configs: object[]) {
+  const { scanners } = scanSettings.parse({ scanners: configs });
   const { calls, check } = serveScanners(scanners, (host, port) => connectTls({ host, port }));
   const fetchSocket = `${clamd.folder}/${randomBytes(4).toString('hex')}`;
   const server = await startIpcServer(fetchSocket, { calls: { ...calls }, onError: assert.ifError });
@@ -88,9 +88,11 @@ async function connectTo(t: TestContext, ...rows: object[]) {
     isInternal: false,
   };
   async function scan(entity: string) {
-    const mail = parseContent(toOctets(Buffer.from(`X-First: 1\r\nSubject: Results\r\n${entity}`, 'latin1')));
-    assert.ok(mail);
-    const items = await collectScanItems(mail, {
+    const message = parseContent(
+      toOctets(Buffer.from(`X-First: 1\r\nSubject: Results\r\n${entity}`, 'latin1')),
+    );
+    assert.ok(message);
+    const items = await collectScanItems(message, {
       scratchFolder: clamd.folder,
       scanners,
       documents: readers.read,
@@ -326,8 +328,8 @@ describe('a file that ClamAV calls clean', () => {
     },
   };
   for (const [unscannable, cases] of Object.entries(CASES))
-    for (const [what, entity] of Object.entries(cases))
-      it(`is unscannable (${unscannable}): ${what}`, async (t) => {
+    for (const [description, entity] of Object.entries(cases))
+      it(`is unscannable (${unscannable}): ${description}`, async (t) => {
         const { scan } = await connectTo(t, { ...SCANNERS['clamd by TCP'](), sizeBytesMax: 1_000_000 });
         assert.deepEqual(await scan(entity()), { unscannable });
       });
@@ -397,11 +399,11 @@ describe('the self-test of a scanner', () => {
   it('marks results as unsure if the scanner reports unreadable files as clean, unless another scanner confirms them', async (t) => {
     const silent = await runClamd('no');
     t.after(() => silent.remove());
-    const row = { type: 'clamd', server: `127.0.0.1:${silent.port}` };
-    const { scan, client } = await connectTo(t, row);
+    const config = { type: 'clamd', server: `127.0.0.1:${silent.port}` };
+    const { scan, client } = await connectTo(t, config);
     assert.deepEqual((await client.test())[0]?.weaknesses, ['encrypted', 'limits']);
     assert.deepEqual(await scan(multipartMixed(file('a.txt', 'text'))), { isUnsure: true });
-    const combined = await connectTo(t, row, SCANNERS['c-icap']());
+    const combined = await connectTo(t, config, SCANNERS['c-icap']());
     await combined.client.test();
     assert.deepEqual(await combined.scan(multipartMixed(file('a.txt', 'text'))), {});
   });
@@ -439,14 +441,14 @@ describe('rspamd with its own configuration', () => {
     return multipartMixed(`${file('a.zip', archive)}--b\r\n${file('a.exe', content)}`);
   }
 
-  for (const [how, options] of Object.entries({
+  for (const [description, options] of Object.entries({
     'a pattern renames it': { rule: 'patterns { OWN = "^Sealgate.Test.Virus"; }' },
     'a composite replaces it': { sections: 'composites { OWN { expression = "CLAM_VIRUS"; score = 1; } }' },
     'a composite of another group replaces it': {
       sections: 'composites { OWN { expression = "CLAM_VIRUS"; score = 1; group = "malware"; } }',
     },
   }))
-    it(`reports a finding if ${how}`, async (t) => {
+    it(`reports a finding if ${description}`, async (t) => {
       const { scan } = await connectTo(t, await startRspamd(t, { ...options, scansParts: true }));
       assert.deepEqual(await scan(harmless), {});
       assert.deepEqual(await scan(infected), { virus: UNNAMED });
@@ -455,8 +457,8 @@ describe('rspamd with its own configuration', () => {
     });
 
   it('reports a finding of another module once its symbol or group is listed', async (t) => {
-    const row = await startRspamd(t, externalService());
-    const unlisted = await connectTo(t, row);
+    const config = await startRspamd(t, externalService());
+    const unlisted = await connectTo(t, config);
     unlisted.check();
     assert.deepEqual(await unlisted.scan(infected), { unscannable: 'skipped' });
     assert.ok((await unlisted.alerts()).includes('red scanner-misses-test-file'));
@@ -464,7 +466,7 @@ describe('rspamd with its own configuration', () => {
       ['ENGINE', VIRUS_NAME],
       ['external_services', UNNAMED],
     ]) {
-      const { scan, check, alerts } = await connectTo(t, { ...row, virusSymbols: [name] });
+      const { scan, check, alerts } = await connectTo(t, { ...config, virusSymbols: [name] });
       check();
       assert.deepEqual(await scan(harmless), {});
       assert.deepEqual(await scan(besideEncrypted('text')), { unscannable: 'encrypted' });
@@ -475,12 +477,12 @@ describe('rspamd with its own configuration', () => {
 
   it('reports a listed composite, or its group, that replaces the finding of another module', async (t) => {
     const sections = 'composites { OWN { expression = "ENGINE"; score = 1; group = "malware"; } }';
-    const row = await startRspamd(t, externalService(sections));
+    const config = await startRspamd(t, externalService(sections));
     for (const [name, virus] of [
       ['OWN', 'OWN'],
       ['malware', UNNAMED],
     ]) {
-      const { scan } = await connectTo(t, { ...row, virusSymbols: [name] });
+      const { scan } = await connectTo(t, { ...config, virusSymbols: [name] });
       assert.deepEqual(await scan(harmless), {});
       assert.deepEqual(await scan(infected), { virus });
     }
@@ -496,25 +498,25 @@ describe('rspamd with its own configuration', () => {
     const silent = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
     await once(silent, 'listening');
     t.after(() => silent.close());
-    const row = await startRspamd(t, { rule: 'timeout = 60;' }, (silent.address() as AddressInfo).port);
-    const { scan, client, check } = await connectTo(t, row);
+    const config = await startRspamd(t, { rule: 'timeout = 60;' }, (silent.address() as AddressInfo).port);
+    const { scan, client, check } = await connectTo(t, config);
     check();
     assert.deepEqual(await scan('\r\nHello\r\n'), { unscannable: 'skipped' });
     assert.equal((await client.status())[0]?.state, 'down');
   });
 
   it('may check only for spam, unless its settings name a virus symbol', async (t) => {
-    const row = await startRspamd(t, { plugin: 'trie' });
-    const alone = await connectTo(t, row);
+    const config = await startRspamd(t, { plugin: 'trie' });
+    const alone = await connectTo(t, config);
     alone.check();
     assert.deepEqual(await alone.scan(harmless), { isUnsure: true });
     assert.ok((await alone.alerts()).includes('amber scanner-misses-test-file'));
-    const combined = await connectTo(t, row, SCANNERS['clamd by TCP']());
+    const combined = await connectTo(t, config, SCANNERS['clamd by TCP']());
     await combined.client.test();
     assert.deepEqual(await combined.scan(harmless), {});
     assert.deepEqual(await combined.scan(infected), { virus: VIRUS_NAME });
     assert.deepEqual(await combined.alerts(), []);
-    const strict = await connectTo(t, { ...row, virusSymbols: ['CLAM_VIRUS'] });
+    const strict = await connectTo(t, { ...config, virusSymbols: ['CLAM_VIRUS'] });
     strict.check();
     assert.deepEqual(await strict.scan(harmless), { unscannable: 'skipped' });
     assert.ok((await strict.alerts()).includes('red scanner-misses-test-file'));
@@ -565,7 +567,7 @@ describe('a failing scanner', () => {
 
   const http = (body: string): string => `HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
   const replaced = 'ICAP/1.0 200 OK\r\nEncapsulated: res-hdr=0, res-body=19\r\n\r\nHTTP/1.1 200 OK\r\n\r\n';
-  for (const [what, type, scheme, reply] of [
+  for (const [description, type, scheme, reply] of [
     ['closes without a response', 'clamd', '', ''],
     ['reports an error', 'clamd', '', "stream: Can't allocate memory ERROR\0"],
     ['responds with status 500', 'icap', 'icap://', 'ICAP/1.0 500 Server error\r\n\r\n'],
@@ -578,7 +580,7 @@ describe('a failing scanner', () => {
       http('{"action":"no action","symbols":{"CLAM_VIRUS_FAIL":{}}}'),
     ],
   ] as const)
-    it(`never passes a message: ${type} ${what}`, async (t) => {
+    it(`never passes a message: ${type} ${description}`, async (t) => {
       const { scan } = await connectTo(t, { type, server: scheme + (await startStandIn(t, reply)) });
       await assert.rejects(scan(harmless), { code: 'unavailable' });
     });

@@ -19,7 +19,7 @@ it("a reply to a visitor's message is never sent unencrypted once upload links h
   const id = visitorMessageId('A'.repeat(26), 'example.org');
   async function isSentUnencrypted(): Promise<boolean> {
     const { mails } = await stage.send(`From: ${alice}\nTo: ${to}\nIn-Reply-To: ${id}\n\nHello\n`, [to]);
-    return mails.some((mail) => mail.to === to);
+    return mails.some((message) => message.to === to);
   }
   assert.equal(await isSentUnencrypted(), true);
 

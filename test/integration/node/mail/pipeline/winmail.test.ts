@@ -131,9 +131,9 @@ describe('winmail.dat in an outgoing message', () => {
 
   it('passes byte for byte if the message needs no processing', async () => {
     await stage.publish(createRuleSet({ do: 'nothing' }));
-    const mail = buildMessage(alice, bob, WINMAIL);
-    const [copy] = (await stage.send(mail, [bob])).mails;
-    assert.deepEqual(copy?.bytes, Buffer.from(mail.replaceAll('\n', '\r\n')));
+    const message = buildMessage(alice, bob, WINMAIL);
+    const [copy] = (await stage.send(message, [bob])).mails;
+    assert.deepEqual(copy?.bytes, Buffer.from(message.replaceAll('\n', '\r\n')));
   });
 
   it('hides no file from the rules', async () => {
@@ -259,10 +259,10 @@ describe('winmail.dat in an incoming message', () => {
       '',
       signature,
     ];
-    const mail = Buffer.from([...head, ...part, '--s--', ''].join('\r\n'));
-    const read = await stage.read(mail);
+    const message = Buffer.from([...head, ...part, '--s--', ''].join('\r\n'));
+    const read = await stage.read(message);
     assert.equal(read.version.verdict.signature, 'valid');
-    assert.deepEqual(Buffer.from(concatChunks(read.version.octets.chunks())), mail);
+    assert.deepEqual(Buffer.from(concatChunks(read.version.octets.chunks())), message);
   });
 
   it('may contain an encrypted message, which is decrypted', async () => {

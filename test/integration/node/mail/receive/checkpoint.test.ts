@@ -28,7 +28,7 @@ const MAIL_WITH_TRANSID = 'MAIL FROM:<a@sender.example> TRANSID=';
 const dotStuff = (text: string): string => text.replace(/^\./gm, '..');
 
 /** Base64 lines, with an occasional line that starts with dots. */
-function largeMail(sizeBytes: number): Buffer {
+function largeMessage(sizeBytes: number): Buffer {
   const lines = randomBytes((sizeBytes * 3) / 4)
     .toString('base64')
     .match(/.{1,76}/g)!;
@@ -63,18 +63,18 @@ const draftBytes = (): number =>
     .reduce((sum, size) => sum + size, 0);
 
 async function listSpooled(subject: string): Promise<Buffer[]> {
-  const mails = await gateway.mails();
-  return mails.map(({ bytes }) => bytes).filter((bytes) => bytes.includes(`Subject: ${subject}\r\n`));
+  const messages = await gateway.mails();
+  return messages.map(({ bytes }) => bytes).filter((bytes) => bytes.includes(`Subject: ${subject}\r\n`));
 }
 
 describe('a transaction with TRANSID', () => {
   it('resumes from the last offset when a 40 MB transfer is interrupted repeatedly', async () => {
-    const mail = largeMail(40 * MB);
+    const message = largeMessage(40 * MB);
     let smtp = await beginTransaction('<large@client.example>');
     let offset = 0;
     // The odd offsets interrupt the transfer in the middle of a line.
     for (const cutAt of [11 * MB + 17, 25 * MB + 3]) {
-      await writeToSocket(smtp, dotStuff(mail.toString('latin1', offset, cutAt)));
+      await writeToSocket(smtp, dotStuff(message.toString('latin1', offset, cutAt)));
       await until(
         () => draftBytes() > cutAt - RESENT_BYTES_MAX,
         TIMEOUT_MS,
@@ -89,22 +89,22 @@ describe('a transaction with TRANSID', () => {
       await smtp.expectReply('RCPT TO:<c@ours.example>', 503);
       await smtp.expectReply('DATA', `354 `);
     }
-    await writeToSocket(smtp, `${dotStuff(mail.toString('latin1', offset))}.\r\n`);
+    await writeToSocket(smtp, `${dotStuff(message.toString('latin1', offset))}.\r\n`);
     await smtp.expect('250 2.0.0 Ok', TIMEOUT_MS);
     const [bytes, ...others] = await listSpooled('large');
     assert.equal(others.length, 0);
-    assert.ok(bytes!.subarray(-mail.length).equals(mail));
+    assert.ok(bytes!.subarray(-message.length).equals(message));
     smtp.close();
   });
 
   it('gets the same reply if it was already accepted, and is not accepted twice', async () => {
     const smtp = await beginTransaction('<taken@client.example>');
-    const mail = 'Subject: taken\r\n\r\nx\r\n';
-    smtp.raw(`${mail}.\r\n`);
+    const message = 'Subject: taken\r\n\r\nx\r\n';
+    smtp.raw(`${message}.\r\n`);
     const firstReply = await smtp.expect('250 2.0.0 Ok');
     smtp.close();
     const repeated = await reconnect('<taken@client.example>');
-    assert.equal(repeated.offset, mail.length);
+    assert.equal(repeated.offset, message.length);
     await repeated.smtp.expectReply('DATA', 354);
     assert.equal(await repeated.smtp.expectReply('.', 250), firstReply);
     repeated.smtp.close();
@@ -167,15 +167,15 @@ describe('a transaction with TRANSID', () => {
   });
 
   it('is kept up to a limit per peer, and never without a valid ID', async () => {
-    const mail = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
+    const message = `Subject: x\r\n\r\n${'x\r\n'.repeat(200_000)}`;
     for (let n = 0; n < CHECKPOINTS_PER_PEER_MAX + 2; n += 1) {
       const smtp = await beginTransaction(`<many${n}@client.example>`);
-      await writeToSocket(smtp, mail);
+      await writeToSocket(smtp, message);
       smtp.socket.destroy();
     }
     const withoutId = await RawSmtpClient.connectAndGreet(gateway.inside);
     await withoutId.envelope();
-    await writeToSocket(withoutId, mail);
+    await writeToSocket(withoutId, message);
     withoutId.socket.destroy();
     await until(
       () => countDrafts() === CHECKPOINTS_PER_PEER_MAX,

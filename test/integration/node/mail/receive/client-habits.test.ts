@@ -28,7 +28,7 @@ after(() => {
   ca?.remove();
 });
 
-const lastMail = async () => (await gateway.mails()).at(-1)!;
+const lastMessage = async () => (await gateway.mails()).at(-1)!;
 
 /** The codes of all replies until the server closes. */
 async function halfClose(smtp: RawSmtpClient, text: string): Promise<number[]> {
@@ -50,7 +50,7 @@ describe('envelopes of real relays', () => {
       await smtp.expectReply('DATA', 354);
       await smtp.expectReply(`${MESSAGE}.`, 250);
       smtp.close();
-      const { envelope } = (await lastMail()).header;
+      const { envelope } = (await lastMessage()).header;
       assert.equal(envelope.sender, forwarded);
       assert.equal(envelope.dsn.envid, 'X400: [/C=GB/;1]');
       assert.equal(envelope.recipients[0]?.orcpt, 'rfc822;root');
@@ -154,7 +154,7 @@ describe('the syntax of old devices', () => {
       await smtp.expectReply(`RCPT TO:${path}`, 250);
       await smtp.expectReply('DATA', 354);
       await smtp.expectReply(`${MESSAGE}.`, 250);
-      const { sender, recipients, dsn } = (await lastMail()).header.envelope;
+      const { sender, recipients, dsn } = (await lastMessage()).header.envelope;
       assert.equal(sender, address, path);
       assert.deepEqual(recipients, [{ address }], path);
       assert.deepEqual(dsn, { envid: 'kept' }, path);
@@ -196,7 +196,7 @@ describe('the syntax of old devices', () => {
     smtp.raw(`Subject: x\n\n..dot\n.\n${ENVELOPE}BDAT 0 LAST\r\n`);
     for (const code of [250, 421]) await smtp.expect(code);
     await smtp.expectClosed();
-    assert.ok((await lastMail()).bytes.toString().endsWith('\r\nSubject: x\r\n\r\n.dot\r\n'));
+    assert.ok((await lastMessage()).bytes.toString().endsWith('\r\nSubject: x\r\n\r\n.dot\r\n'));
   });
 });
 
@@ -211,13 +211,13 @@ describe('bare line endings', () => {
         await halfClose(smtp, `${ENVELOPE}BDAT ${text.length} LAST\r\n${text}`),
         [250, 250, 250],
       );
-      assert.ok((await lastMail()).bytes.toString().endsWith(repaired));
+      assert.ok((await lastMessage()).bytes.toString().endsWith(repaired));
     }
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope('data@ours.example');
     await smtp.expectReply(`${text}.`, 250);
     smtp.close();
-    assert.ok((await lastMail()).bytes.toString().endsWith(repaired));
+    assert.ok((await lastMessage()).bytes.toString().endsWith(repaired));
   });
 });
 
@@ -245,7 +245,7 @@ describe('old TLS', () => {
       await smtp.expectReply(`${MESSAGE}.`, 250);
       smtp.close();
       const cipher = options.ciphers.split(':')[0];
-      assert.deepEqual((await lastMail()).header.session.tls, { protocol: options.maxVersion, cipher });
+      assert.deepEqual((await lastMessage()).header.session.tls, { protocol: options.maxVersion, cipher });
     }
   });
 

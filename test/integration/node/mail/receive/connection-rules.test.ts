@@ -1,4 +1,4 @@
-/** Connection rules in SMTP sessions with the receive process: what the client is told, and what the journal records. */
+/** Connection rules in SMTP sessions with the receive process: the replies to the client, and what the journal records. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.t
 import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 import { testDevice } from './test-device.ts';
 
-const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n.\r\n';
+const MESSAGE = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n.\r\n';
 const TIMEOUT_MS = 5000;
 
 describe('connection rules', () => {
@@ -104,10 +104,10 @@ describe('connection rules', () => {
     await smtp.expectReply('RCPT TO:<all@ours.example>', '550 5.7.1');
     await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
     await smtp.expectReply('DATA', 354);
-    smtp.raw(`Received: from x\r\n\tby relay.BAD.example; today\r\n${MAIL}`);
+    smtp.raw(`Received: from x\r\n\tby relay.BAD.example; today\r\n${MESSAGE}`);
     await smtp.expect('554 5.7.1');
     await smtp.envelope('scan@ours.example');
-    smtp.raw(MAIL);
+    smtp.raw(MESSAGE);
     await smtp.expect('250 2.0.0 Ok');
     await until(
       () => readRejections().filter(({ rule }) => rule === 'Scanner').length >= 2,
@@ -192,7 +192,7 @@ describe('XCLIENT', () => {
   after(() => gateway.remove());
   const sendAndReadSession = async (smtp: RawSmtpClient) => {
     await smtp.envelope();
-    smtp.raw(MAIL);
+    smtp.raw(MESSAGE);
     await smtp.expect('250 2.0.0 Ok');
     return (await gateway.mails()).at(-1)!.header.session;
   };

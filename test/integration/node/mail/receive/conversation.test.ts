@@ -7,7 +7,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 
-const MAIL = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n';
+const MESSAGE = 'From: a@sender.example\r\nSubject: x\r\n\r\nHello\r\n';
 
 describe('receive', () => {
   let gateway: RunningReceive;
@@ -56,8 +56,8 @@ describe('receive', () => {
     const fields = 'Message-ID: <1@x>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0100\r\nFrom: a@sender.example\r\n';
     smtp.raw(`${fields}\r\n..dot\r\nä\r\n.\r\n`);
     const queued = await smtp.expect('250 2.0.0 Ok: queued as gateway-1.1.');
-    const mail = (await gateway.mails()).at(-1)!;
-    const { header } = mail;
+    const message = (await gateway.mails()).at(-1)!;
+    const { header } = message;
     assert.equal(queued.split(' ').at(-1), header.spoolId);
     assert.deepEqual(header.envelope, {
       sender: 'a@sender.example',
@@ -72,9 +72,9 @@ describe('receive', () => {
     });
     assert.equal(header.session.zone, 'inside');
     assert.equal(header.session.helo, 'client.example');
-    assert.equal(header.sizeBytes, mail.bytes.length);
+    assert.equal(header.sizeBytes, message.bytes.length);
     assert.equal(header.messageIdMade, null);
-    const [received, rest] = mail.bytes.toString('utf8').split(/(?=Message-ID)/);
+    const [received, rest] = message.bytes.toString('utf8').split(/(?=Message-ID)/);
     assert.match(
       received!,
       /^Received: from client\.example \(\[127\.0\.0\.1\]\)\r\n\tby gateway\.test\.example with ESMTP id gateway-1\.1\.[0-9A-Z]{26};\r\n\t\w{3}, \d\d \w{3} \d{4} \d\d:\d\d:\d\d \+0000\r\n$/,
@@ -86,12 +86,12 @@ describe('receive', () => {
   it('adds Message-ID and Date if they are missing', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     await smtp.envelope();
-    smtp.raw(`${MAIL}.\r\n`);
+    smtp.raw(`${MESSAGE}.\r\n`);
     await smtp.expect(250);
     const { header, bytes } = (await gateway.mails()).at(-1)!;
     assert.equal(header.messageIdMade, `<${header.spoolId}@gateway.test.example>`);
     assert.ok(bytes.includes(`\r\nMessage-ID: ${header.messageIdMade}\r\nDate: `));
-    assert.ok(bytes.toString().endsWith(`\r\n${MAIL}`));
+    assert.ok(bytes.toString().endsWith(`\r\n${MESSAGE}`));
     smtp.close();
   });
 
@@ -135,7 +135,7 @@ describe('receive', () => {
       await smtp.expect('250 2.1.5');
       await smtp.expect('501 5.1.3');
       await smtp.expect(354);
-      smtp.raw(`${MAIL}.\r\nRSET\r\n`);
+      smtp.raw(`${MESSAGE}.\r\nRSET\r\n`);
       await smtp.expect('250 2.0.0 Ok');
       await smtp.expect('250 2.0.0');
     }
@@ -197,7 +197,7 @@ describe('receive', () => {
       Buffer.from('MAIL FROM:<bärbel@sender.example> SMTPUTF8\r\nRCPT TO:<ü@bücher.example>\r\nDATA\r\n'),
     );
     for (const start of [250, 250, 354]) await smtp.expect(start);
-    smtp.raw(`${MAIL}.\r\n`);
+    smtp.raw(`${MESSAGE}.\r\n`);
     await smtp.expect(250);
     const { header, bytes } = (await gateway.mails()).at(-1)!;
     assert.equal(header.envelope.sender, 'bärbel@sender.example');
@@ -214,7 +214,7 @@ describe('receive', () => {
     await smtp.expectReply('RCPT TO:<postmaster>', '250 2.1.5');
     await smtp.expectReply('RCPT TO:<info@gateway.test.example>', '550 5.1.1');
     await smtp.expectReply('DATA', 354);
-    smtp.raw(`${MAIL}.\r\n`);
+    smtp.raw(`${MESSAGE}.\r\n`);
     await smtp.expect(250);
     const { header } = (await gateway.mails()).at(-1)!;
     const addresses = header.envelope.recipients.map(({ address }) => address);
@@ -225,7 +225,7 @@ describe('receive', () => {
   it('adds no Message-ID or Date to a message from outside', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.outside);
     await smtp.envelope();
-    smtp.raw(`${MAIL}.\r\n`);
+    smtp.raw(`${MESSAGE}.\r\n`);
     await smtp.expect(250);
     const { header, bytes } = (await gateway.mails()).at(-1)!;
     assert.equal(header.messageIdMade, null);
@@ -238,11 +238,11 @@ describe('receive', () => {
     await smtp.expectReply('MAIL FROM:<a@sender.example> ', 250);
     await smtp.expectReply('RCPT TO:<b@ours.example>  ', 250);
     await smtp.expectReply('DATA \t', 354);
-    smtp.raw(`${MAIL}.\r\n`);
+    smtp.raw(`${MESSAGE}.\r\n`);
     await smtp.expect(250);
     await smtp.expectReply('MAIL FROM:<a@sender.example>', 250);
     await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
-    smtp.raw(`BDAT ${MAIL.length} LAST \r\n${MAIL}`);
+    smtp.raw(`BDAT ${MESSAGE.length} LAST \r\n${MESSAGE}`);
     await smtp.expect('250 2.0.0 Ok');
     await smtp.expectReply('RSET ', 250);
     await smtp.expectReply('QUIT ', 221);
@@ -302,10 +302,10 @@ describe('receive', () => {
 
   it('counts errors only since the last accepted message', async () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
-    for (let mail = 0; mail < 3; mail += 1) {
+    for (let sent = 0; sent < 3; sent += 1) {
       for (let i = 0; i < 15; i += 1) await smtp.expectReply('RCPT TO:<b>', 503);
       await smtp.envelope();
-      smtp.raw(`${MAIL}.\r\n`);
+      smtp.raw(`${MESSAGE}.\r\n`);
       await smtp.expect(250);
     }
     smtp.close();
@@ -317,7 +317,7 @@ describe('receive', () => {
     await smtp.expectReply('RCPT TO:<b@elsewhere.example>', 550);
     await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
     await smtp.expectReply('DATA', 354);
-    smtp.raw(`${MAIL}.\r\n`);
+    smtp.raw(`${MESSAGE}.\r\n`);
     await smtp.expect(250);
     smtp.close();
     const listTraceRecords = (): object[] =>
@@ -345,9 +345,9 @@ describe('receive', () => {
     const smtp = await RawSmtpClient.connectAndGreet(gateway.inside);
     const countBefore = readdirSync(gateway.layout.spoolReady).length;
     await smtp.envelope();
-    smtp.socket.end(`${MAIL}.\r\n`);
+    smtp.socket.end(`${MESSAGE}.\r\n`);
     while (readdirSync(gateway.layout.spoolReady).length === countBefore) await new Promise(setImmediate);
-    assert.ok((await gateway.mails()).at(-1)!.bytes.toString().endsWith(MAIL));
+    assert.ok((await gateway.mails()).at(-1)!.bytes.toString().endsWith(MESSAGE));
   });
 
   it('leaves nothing behind if the peer disconnects in the middle of a message', async () => {

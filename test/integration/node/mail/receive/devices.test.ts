@@ -78,7 +78,7 @@ describe('an authenticated device', () => {
   }
 
   const waitForRejection = (
-    matches: (refused: DeviceActivity['refused'][number]) => boolean,
+    matches: (rejection: DeviceActivity['refused'][number]) => boolean,
   ): Promise<void> => {
     const text = (): string | null => readTextIfExists(deviceActivityPath(receive.layout));
     return until(
@@ -91,20 +91,20 @@ describe('an authenticated device', () => {
   it('counts as inside when it logs in with curl or swaks, and its authentication method is recorded', async () => {
     const run = (program: string, ...args: string[]): Promise<{ stdout: string }> =>
       promisify(execFile)(program, args, { timeout: 15_000 });
-    const mail = join(ca.folder, 'mail');
-    writeFileSync(mail, 'From: scanner@ours.example\r\nSubject: scan\r\n\r\npage 1\r\n');
+    const messageFile = join(ca.folder, 'mail');
+    writeFileSync(messageFile, 'From: scanner@ours.example\r\nSubject: scan\r\n\r\npage 1\r\n');
     const from = 'scanner@ours.example';
     for (const kind of ['PLAIN', 'LOGIN']) {
       const authArgs = ['-k', '--user', `scanner:${PASSWORD}`, '--login-options', `AUTH=${kind}`];
-      const messageArgs = ['--mail-from', from, '--mail-rcpt', 'x@partner.example', '-T', mail];
+      const messageArgs = ['--mail-from', from, '--mail-rcpt', 'x@partner.example', '-T', messageFile];
       await run('curl', '--ssl-reqd', `smtp://127.0.0.1:${receive.submission}`, ...authArgs, ...messageArgs);
       const pipe = `openssl s_client -quiet -connect 127.0.0.1:${receive.submissionTls}`;
       const account = ['--auth', kind, '--auth-user', 'scanner', '--auth-password', PASSWORD];
       await run('swaks', '--pipe', pipe, '--from', from, '--to', 'x@partner.example', ...account);
     }
-    const mails = await receive.mails();
-    assert.equal(mails.length, 4);
-    for (const { header, bytes } of mails) {
+    const messages = await receive.mails();
+    assert.equal(messages.length, 4);
+    for (const { header, bytes } of messages) {
       const { zone, authenticatedAs, provenBy } = header.session;
       assert.equal(zone, 'inside');
       assert.equal(authenticatedAs, 'scanner');
@@ -125,8 +125,8 @@ describe('an authenticated device', () => {
         await new Promise((resolve) => setImmediate(resolve));
       }
       await smtp.expectReply('.', 250);
-      const mail = (await receive.mails()).at(-1)?.bytes.toString() ?? '';
-      assert.deepEqual(mail.slice(mail.indexOf('Subject: ')).split('\r\n'), lines);
+      const message = (await receive.mails()).at(-1)?.bytes.toString() ?? '';
+      assert.deepEqual(message.slice(message.indexOf('Subject: ')).split('\r\n'), lines);
     }
     smtp.close();
   });

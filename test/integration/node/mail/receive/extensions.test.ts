@@ -43,9 +43,9 @@ describe('BINARYMIME', () => {
     await smtp.expectReply('MAIL FROM:<a@sender.example> BODY=BINARYMIME', 250);
     await smtp.expectReply('RCPT TO:<b@ours.example>', 250);
     await smtp.expectReply('DATA', '503 5.5.1');
-    const mail = Buffer.concat([Buffer.from(HEAD), CONTENT]);
-    for (let offset = 0; offset < mail.length; offset += 7) {
-      const chunk = mail.subarray(offset, offset + 7);
+    const message = Buffer.concat([Buffer.from(HEAD), CONTENT]);
+    for (let offset = 0; offset < message.length; offset += 7) {
+      const chunk = message.subarray(offset, offset + 7);
       smtp.raw(`BDAT ${chunk.length}\r\n`);
       smtp.raw(chunk);
       await smtp.expect(250);
@@ -54,7 +54,7 @@ describe('BINARYMIME', () => {
     const [spooled, ...others] = await gateway.mails();
     assert.equal(others.length, 0);
     assert.equal(spooled!.header.envelope.body, 'BINARYMIME');
-    assert.ok(spooled!.bytes.subarray(-mail.length).equals(mail));
+    assert.ok(spooled!.bytes.subarray(-message.length).equals(message));
     smtp.close();
   });
 

@@ -64,9 +64,9 @@ describe('the listener', () => {
       smtp.raw('Subject: after all that\r\n\r\n.\r\n');
       await smtp.expect(250);
       smtp.close();
-      const mails = await gateway.mails();
-      assert.ok(mails.length > 0);
-      for (const { bytes } of mails) {
+      const messages = await gateway.mails();
+      assert.ok(messages.length > 0);
+      for (const { bytes } of messages) {
         assert.doesNotMatch(bytes.toString('latin1'), /\r(?!\n)|(?<!\r)\n/, 'a bare CR or LF was accepted');
       }
     } finally {

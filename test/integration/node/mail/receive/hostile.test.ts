@@ -51,9 +51,9 @@ describe('SMTP smuggling', () => {
           await smtp.expect(isAccepted ? 250 : '550 5.6.0');
           await smtp.expectReply('NOOP', '250 2.0.0 OK'); // One message, one reply: nothing after the dot was treated as a command.
           smtp.close();
-          const mails = await gateway.mails();
-          for (const { header } of mails) assert.equal(header.envelope.sender, 'a@sender.example');
-          if (isAccepted) assert.ok(mails.at(-1)?.bytes.includes(smuggled));
+          const messages = await gateway.mails();
+          for (const { header } of messages) assert.equal(header.envelope.sender, 'a@sender.example');
+          if (isAccepted) assert.ok(messages.at(-1)?.bytes.includes(smuggled));
         });
       }
     }
@@ -114,8 +114,8 @@ describe('a peer', () => {
     await smtp.expectReply('DATA', 354);
     smtp.raw('Subject: x\r\n\r\n.\r\n');
     await smtp.expect(250);
-    const [mail] = await gateway.mails();
-    assert.ok(mail?.bytes.toString().startsWith('Received: from unknown ([127.0.0.1])\r\n'));
+    const [message] = await gateway.mails();
+    assert.ok(message?.bytes.toString().startsWith('Received: from unknown ([127.0.0.1])\r\n'));
     smtp.close();
     await gateway.stop();
     gateway.remove();
@@ -147,10 +147,10 @@ describe('STARTTLS', () => {
     await smtp.envelope();
     smtp.raw('Subject: x\r\n\r\n.\r\n');
     await smtp.expect(250);
-    const mail = (await gateway.mails()).at(-1)!;
-    assert.deepEqual(mail.header.session.tls, { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' });
+    const message = (await gateway.mails()).at(-1)!;
+    assert.deepEqual(message.header.session.tls, { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' });
     assert.match(
-      mail.bytes.toString(),
+      message.bytes.toString(),
       /^Received: from tls\.example \S+\r\n\tby \S+ with ESMTPS id \S+\r\n\t\(version=TLSv1\.3 cipher=TLS_AES_256_GCM_SHA384\);/,
     );
     await smtp.expectReply('STARTTLS', '503 5.5.1');

@@ -81,11 +81,11 @@ it('applies peers, rules and limits to the client address in the PROXY header, a
   const { inside, outside, send, readTraces } = await startListener(t, [
     { name: 'slow', peers: ['203.0.113.0/24'], perMinute: { connections: 1 } },
   ]);
-  const mail = await send(await connectAndGreet(outside, BALANCER, proxyV1('2001:db8::7')));
-  assert.equal(mail.peerAddress, '2001:db8::7');
-  assert.equal(mail.peerPort, 40000);
-  assert.equal(mail.localPort, 25);
-  assert.match(mail.text, /^Received: from client.example \(\[IPv6:2001:db8::7\]\)/);
+  const session = await send(await connectAndGreet(outside, BALANCER, proxyV1('2001:db8::7')));
+  assert.equal(session.peerAddress, '2001:db8::7');
+  assert.equal(session.peerPort, 40000);
+  assert.equal(session.localPort, 25);
+  assert.match(session.text, /^Received: from client.example \(\[IPv6:2001:db8::7\]\)/);
   assert.equal((await send(await connectAndGreet(inside, BALANCER, proxyV1(MAIL_SERVER)))).zone, 'inside');
   await (await connectFrom(inside, BALANCER, proxyV1('198.51.100.4'))).expect('554 5.7.1');
   await until(() => readTraces().includes('198.51.100.4'), 10_000, readTraces);

@@ -53,9 +53,9 @@ describe('real senders', () => {
         ...extraArgs,
       );
       assert.match(stdout, /250 2\.0\.0 Ok: queued as /);
-      const mail = (await folder.mails()).at(-1)!;
-      assert.ok(mail.bytes.includes(`body of swaks${extraArgs.length}`));
-      assert.equal(mail.header.envelope.recipients.length, 2);
+      const message = (await folder.mails()).at(-1)!;
+      assert.ok(message.bytes.includes(`body of swaks${extraArgs.length}`));
+      assert.equal(message.header.envelope.recipients.length, 2);
     }
   });
 
@@ -83,7 +83,7 @@ describe('real senders', () => {
     const status = (): string => readFileSync(`/proc/${receive.pid}/status`, 'utf8');
     const memoryMb = (field: string): number =>
       Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status())![1]) / 1024;
-    const before = memoryMb('VmRSS');
+    const memoryBeforeMb = memoryMb('VmRSS');
     const block = Buffer.from(`${randomBytes(570).toString('base64').replace(/.{76}/g, '$&\r\n')}`);
     const blocks = Math.ceil((50 * 1024 * 1024) / block.length);
     const digest = createHash('sha256').update('Subject: large\r\n\r\n');
@@ -103,7 +103,10 @@ describe('real senders', () => {
         smtp.close();
       }),
     );
-    assert.ok(memoryMb('VmHWM') - before < 150, `${before} MB, at most ${memoryMb('VmHWM')} MB`);
+    assert.ok(
+      memoryMb('VmHWM') - memoryBeforeMb < 150,
+      `${memoryBeforeMb} MB, at most ${memoryMb('VmHWM')} MB`,
+    );
     let largeCount = 0;
     for (const name of readdirSync(folder.layout.spoolReady)) {
       const { header, bytes } = await folder.mail(name); // One at a time, to limit the memory of this process.

@@ -25,11 +25,11 @@ import { type HopScript, type NextHop, nextHop } from '#test/support/node/mail/s
 const countRcptCommands = (hop: NextHop, address: string): number =>
   hop.lines.filter((line) => line === `RCPT TO:<${address}>`).length;
 
-for (const [what, reply] of Object.entries({
+for (const [description, reply] of Object.entries({
   'a surplus reply': (line: string) => (line.startsWith('MAIL') ? '250 ok\r\n250 ok\r\n' : undefined),
   'a reply that RCPT cannot have': (line: string) => (line.startsWith('RCPT') ? '220 ready\r\n' : undefined),
 }))
-  it(`draws no conclusion about a recipient from ${what}`, async (t) => {
+  it(`draws no conclusion about a recipient from ${description}`, async (t) => {
     const hop = await nextHop({
       on: (line) => reply(line) ?? (line.startsWith('RCPT') ? '550 5.1.1 User unknown\r\n' : undefined),
     });
@@ -49,7 +49,7 @@ for (const [what, reply] of Object.entries({
     assert.equal(countRcptCommands(hop, 'nobody@ours.example'), 1);
   });
 
-it('asks the server of the current route, and forgets what the previous one said', async (t) => {
+it("probes the server of the current route, and forgets the previous server's replies", async (t) => {
   const previous = await nextHop({
     on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 User unknown' : undefined),
   });
@@ -71,10 +71,10 @@ describe('a recipient from outside', () => {
   let mailServer: NextHop;
   let gateway: RunningReceive;
   let smtp: RawSmtpClient;
-  const publishPolicy = (more: object): void =>
+  const publishPolicy = (overrides: object): void =>
     writeFileSync(
       gateway.layout.receivePolicy,
-      JSON.stringify({ v: 1, domains: ['ours.example', 'listed.example', 'open.example'], ...more }),
+      JSON.stringify({ v: 1, domains: ['ours.example', 'listed.example', 'open.example'], ...overrides }),
     );
   before(async () => {
     mailServer = await nextHop({
@@ -207,9 +207,9 @@ describe('a recipient from outside', () => {
   it('is accepted if the mail server cannot be reached', async () => {
     mailServer.script = { greeting: () => 'drop', on: () => 'drop' };
     await smtp.expectReply('RCPT TO:<nobody.else@ours.example>', 250);
-    const before = mailServer.sessions;
+    const sessionsBefore = mailServer.sessions;
     await smtp.expectReply('RCPT TO:<nobody.either@ours.example>', 250);
-    assert.equal(mailServer.sessions, before, 'the mail server is not contacted again immediately');
+    assert.equal(mailServer.sessions, sessionsBefore, 'the mail server is not contacted again immediately');
   });
 });
 
@@ -235,19 +235,19 @@ describe('the host that verifies a recipient', () => {
   });
 
   it('is the cloud service that hosts the mailboxes, whatever the mailer table says', async (t) => {
-    const authority = tlsCa('Cloud');
-    const tlsCaFile = join(authority.folder, 'root.pem');
-    writeFileSync(tlsCaFile, authority.root);
+    const ca = tlsCa('Cloud');
+    const tlsCaFile = join(ca.folder, 'root.pem');
+    writeFileSync(tlsCaFile, ca.root);
     const cloud = await nextHop({
       ...rejectingUnknown('550 5.4.1 Recipient address rejected: Access denied. AS(201806281)'),
-      tls: createSecureContext(authority.issue(['localhost'], { use: 'serverAuth' })),
+      tls: createSecureContext(ca.issue(['localhost'], { use: 'serverAuth' })),
       ehlo: ['STARTTLS'],
     });
     const routes = [{ domain: '*', host: '127.0.0.1', port: await freePort() }];
     const gateway = await runningReceive({}, undefined, { send: { routes, tlsCaFile } });
     t.after(() => gateway.remove());
     t.after(() => cloud.close());
-    t.after(() => authority.remove());
+    t.after(() => ca.remove());
     const server = {
       name: 'tenant',
       kind: 'exchange-online',

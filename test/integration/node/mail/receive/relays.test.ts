@@ -19,7 +19,7 @@ import { testDevice } from './test-device.ts';
 
 const PASSWORD = 'kq7m-2xhd-aaaa-bbbb-cccc';
 const BRANCH = 'mail.branch.ours.example';
-const fingerprintOf = (pem: string): string =>
+const computeFingerprint = (pem: string): string =>
   new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase();
 
 describe('a relay', () => {
@@ -37,9 +37,11 @@ describe('a relay', () => {
     const devices = [
       testDevice('branch', {
         senders: ['*'],
-        certificates: [{ by: 'name', name: BRANCH, authority: fingerprintOf(companyCa.root) }],
+        certificates: [{ by: 'name', name: BRANCH, authority: computeFingerprint(companyCa.root) }],
       }),
-      testDevice('pinned', { certificates: [{ by: 'fingerprint', sha256: fingerprintOf(pinned.cert) }] }),
+      testDevice('pinned', {
+        certificates: [{ by: 'fingerprint', sha256: computeFingerprint(pinned.cert) }],
+      }),
       testDevice('signs-in', { senders: ['*'], passwords: [{ verifier, untilMs: null }] }),
       testDevice('cellar', { byAddress: true, peers: ['127.0.0.1'] }),
     ];
@@ -60,12 +62,12 @@ describe('a relay', () => {
   /** What `receive` records about a message that Postfix delivers to it. */
   async function relayMessage(port: number, to: string, ...settings: string[]): Promise<SessionInfo> {
     relay.set(`relayhost = [127.0.0.1]:${port}`, ...settings);
-    const before = (await receive.mails()).length;
+    const countBefore = (await receive.mails()).length;
     const smtp = await RawSmtpClient.connectAndGreet(relay.port);
     await smtp.envelope('anna@ours.example', to);
     await smtp.expectReply('From: anna@ours.example\r\nSubject: x\r\n\r\ny\r\n.', 250);
     smtp.close();
-    const hasArrived = async (): Promise<boolean> => (await receive.mails()).length > before;
+    const hasArrived = async (): Promise<boolean> => (await receive.mails()).length > countBefore;
     await until(hasArrived, 15_000, () => 'Postfix has not delivered the message');
     return (await receive.mails()).at(-1)!.header.session;
   }

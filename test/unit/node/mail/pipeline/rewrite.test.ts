@@ -36,10 +36,10 @@ async function rewrite(
     version,
     copy: { untouched, verify: null, headerEdits: [], protection: { encrypt: null } },
   } as unknown as CopyGroup;
-  const mail = { facts: { zone, commands: new Set() } } as unknown as PlannedMail;
+  const planned = { facts: { zone, commands: new Set() } } as unknown as PlannedMail;
   const rewritten = await rewriteVersion(
     group,
-    mail,
+    planned,
     {
       commands: new Set(['secure']),
       language: 'en',
@@ -56,9 +56,9 @@ async function rewrite(
 describe('a subject command', () => {
   for (const zone of ['inside', 'outside'] as const) {
     it(`is removed from a message from ${zone}`, async () => {
-      const mail = 'From: a@x.example\r\nSubject: {Secure} offer {1}\r\n\r\nhello\r\n';
-      assert.equal(await rewrite(zone, mail), mail.replace('{Secure} ', ''));
-      assert.equal(await rewrite(zone, mail, { untouched: true }), mail.replace('{Secure} ', ''));
+      const message = 'From: a@x.example\r\nSubject: {Secure} offer {1}\r\n\r\nhello\r\n';
+      assert.equal(await rewrite(zone, message), message.replace('{Secure} ', ''));
+      assert.equal(await rewrite(zone, message, { untouched: true }), message.replace('{Secure} ', ''));
     });
   }
 
@@ -77,11 +77,11 @@ describe('a subject command', () => {
   });
 
   it('stays in an internal message that a rule leaves unchanged, so that it still applies if the colleague forwards it', async () => {
-    const mail = 'From: a@x.example\r\nSubject: {secure} offer\r\n\r\nhello\r\n';
-    assert.equal(await rewrite('inside', mail, { untouched: true, allRecipientsInternal: true }), mail);
+    const message = 'From: a@x.example\r\nSubject: {secure} offer\r\n\r\nhello\r\n';
+    assert.equal(await rewrite('inside', message, { untouched: true, allRecipientsInternal: true }), message);
     assert.equal(
-      await rewrite('outside', mail, { untouched: true, allRecipientsInternal: true }),
-      mail.replace('{secure} ', ''),
+      await rewrite('outside', message, { untouched: true, allRecipientsInternal: true }),
+      message.replace('{secure} ', ''),
     );
   });
 });
@@ -116,27 +116,27 @@ describe("the gateway's own subject tags", () => {
 
 describe('Bcc', () => {
   it('is removed from mail from inside, even if the message is otherwise unchanged', async () => {
-    const mail = 'From: a@x.example\r\nBcc: b@x.example\r\n\r\nhello\r\n';
+    const message = 'From: a@x.example\r\nBcc: b@x.example\r\n\r\nhello\r\n';
     assert.equal(
-      await rewrite('inside', mail, { untouched: true }),
-      mail.replace('Bcc: b@x.example\r\n', ''),
+      await rewrite('inside', message, { untouched: true }),
+      message.replace('Bcc: b@x.example\r\n', ''),
     );
   });
 });
 
 describe('a forged subject tag', () => {
   it('cannot be assembled by having a command removed from it', async () => {
-    const mail = 'From: a@x.example\r\nSubject: [signature {secure}valid] Pay\r\n\r\nhello\r\n';
-    assert.match(await rewrite('outside', mail), /^Subject: Pay\r$/m);
+    const message = 'From: a@x.example\r\nSubject: [signature {secure}valid] Pay\r\n\r\nhello\r\n';
+    assert.match(await rewrite('outside', message), /^Subject: Pay\r$/m);
   });
 });
 
 describe('the markers of the outer subject', () => {
   it('are added to the protected subject, unless they are tags', async () => {
-    const mail = 'From: a@x.example\r\nSubject: Offer\r\n\r\nhello\r\n';
+    const message = 'From: a@x.example\r\nSubject: Offer\r\n\r\nhello\r\n';
     const markers = { before: ['[EXTERNAL]', '[signature valid]'], after: [] };
     assert.match(
-      await rewrite('outside', mail, { allRecipientsInternal: true, subjectMarkers: markers }),
+      await rewrite('outside', message, { allRecipientsInternal: true, subjectMarkers: markers }),
       /^Subject: \[EXTERNAL\] Offer\r$/m,
     );
   });

@@ -61,6 +61,8 @@ it('keeps the invitation on hold if an operator has held or bounced it', () => {
 });
 
 it('keeps only the held entry on hold if there is one for each webmail server', () => {
-  const holds = listUnsentEntries([onHoldMarker([secondId])]).map((entry) => entry.header.onHold);
-  assert.deepEqual(holds, [undefined, true]);
+  const [first, second, ...others] = listUnsentEntries([onHoldMarker([secondId])]);
+  assert.equal(first!.header.onHold, undefined);
+  assert.equal(second!.header.onHold, true);
+  assert.deepEqual(others, []);
 });

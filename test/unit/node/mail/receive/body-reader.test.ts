@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { BodyReader } from '#node/mail/receive/body-reader.ts';
 
 interface ReadResult {
-  readonly mail: string;
+  readonly message: string;
   readonly rest: string;
   readonly hasEnded: boolean;
   readonly hasBareLineEnd: boolean;
@@ -17,7 +17,7 @@ function readByReference(text: string): ReadResult {
   const message = end ? text.slice(0, end.index + end[0].length - 3) : text;
   const rest = end ? text.slice(end.index + end[0].length) : '';
   const hasBareLineEnd = /\r(?!\n)|(?<!\r)\n/.test(message);
-  return { mail: message.replace(/(?<=^|\r\n)\./g, ''), rest, hasEnded: end !== null, hasBareLineEnd };
+  return { message: message.replace(/(?<=^|\r\n)\./g, ''), rest, hasEnded: end !== null, hasBareLineEnd };
 }
 
 function readChunks(chunks: readonly string[]): ReadResult {
@@ -30,7 +30,7 @@ function readChunks(chunks: readonly string[]): ReadResult {
     if (end !== -1) {
       const rest = bytes.toString('latin1', end) + chunks.slice(i + 1).join('');
       return {
-        mail: Buffer.concat(pieces).toString('latin1'),
+        message: Buffer.concat(pieces).toString('latin1'),
         rest,
         hasEnded: true,
         hasBareLineEnd: reader.hasBareLineEnd,
@@ -38,7 +38,7 @@ function readChunks(chunks: readonly string[]): ReadResult {
     }
   }
   return {
-    mail: Buffer.concat(pieces).toString('latin1'),
+    message: Buffer.concat(pieces).toString('latin1'),
     rest: '',
     hasEnded: false,
     hasBareLineEnd: reader.hasBareLineEnd,
@@ -71,7 +71,7 @@ describe('the message body reader', () => {
           assert.equal(actual.hasBareLineEnd, expected.hasBareLineEnd);
         assert.equal(actual.rest, expected.rest);
         // A rejected message may have lost a CR after a dot, and an unterminated one is dropped anyway.
-        if (expected.hasEnded && !expected.hasBareLineEnd) assert.equal(actual.mail, expected.mail);
+        if (expected.hasEnded && !expected.hasBareLineEnd) assert.equal(actual.message, expected.message);
       }),
       { numRuns: 5000, seed: 20261123 },
     );

@@ -18,7 +18,7 @@ const annaMaria = 'anna-maria@example.org';
 const renamed = 'carol.first@example.org';
 const dora = 'dora@example.org';
 const eve = 'eve@example.org';
-const DOMAIN = 'domain-confidentiality-authority@example.org';
+const DOMAIN_KEY_ADDRESS = 'domain-confidentiality-authority@example.org';
 const CAROL_JOINED_MS = 100;
 
 const KEYS = Object.entries({
@@ -27,7 +27,7 @@ const KEYS = Object.entries({
   predecessor: [carol, 1],
   carol: [carol, 200],
   dora: [dora, 200],
-  domain: [DOMAIN, 1],
+  domain: [DOMAIN_KEY_ADDRESS, 1],
 } as const).map(([keyId, [address, since]]) => ({
   status: 'retired',
   since,
@@ -45,14 +45,21 @@ const ENROLLED: Record<string, { byOperator: boolean }> = {
 const directory = new DirectoryProjection();
 
 /** Applies what a connected directory lists: the addresses of each account, the primary one first. */
-function synchronise(at: number, accounts: Record<string, string[]>, gone: string[] = []): void {
+function synchronise(at: number, accounts: Record<string, string[]>, removed: string[] = []): void {
   const set = Object.entries(accounts).map(([id, [name = '', ...aliases]]) => ({
     name,
     also: [...aliases, idKey(id)],
     attributes: {},
     groups: [],
   }));
-  const change = { list: 'staff', kind: 'people', directory: 'ldap', gone, size: set.length, at } as const;
+  const change = {
+    list: 'staff',
+    kind: 'people',
+    directory: 'ldap',
+    gone: removed,
+    size: set.length,
+    at,
+  } as const;
   const event = encodeEvent(userListDecider, {
     type: 'PeopleListImported',
     ...change,
@@ -146,7 +153,7 @@ describe('the keys for an old message', () => {
   });
 
   it("are none for the domain key's own address", async () => {
-    assert.equal(await readKeys(DOMAIN), '');
+    assert.equal(await readKeys(DOMAIN_KEY_ADDRESS), '');
   });
 });
 

@@ -54,29 +54,29 @@ describe('the owners of mail domains', () => {
     const models = new ReadModels();
     const events = recordEvents(...HISTORY, ...domain('library.example', 'town'));
     for (const event of events.slice(0, HISTORY.length)) models.apply(event);
-    const sent: number[] = [];
+    const sentOwnerCounts: number[] = [];
     const respond = async (_: 'facts', request: FactsRequest): Promise<object> => {
       const { ruleSetRef, newRuleSets, owners } = resolvePolicyScope(models, request, null);
-      sent.push(Object.keys(owners.domainOwners).length);
+      sentOwnerCounts.push(Object.keys(owners.domainOwners).length);
       return { ruleSetRef, newRuleSets, ...owners, recipients: [] };
     };
     const requestFacts = createRuleSetCache(respond as CallMain);
-    const mail = {
+    const message = {
       sender: null,
       claim: directClaim(null),
       zone: 'inside',
       receivedAtMs: 1,
       recipients: [],
     } as const;
-    const owners = async (): Promise<object> => (await requestFacts(mail)).facts.domainOwners;
+    const readOwners = async (): Promise<object> => (await requestFacts(message)).facts.domainOwners;
     const before = { 'hospital.example': 'first', 'town.example': 'town', 'school.example': 'school' };
-    assert.deepEqual(await owners(), before);
-    assert.deepEqual(await owners(), before);
+    assert.deepEqual(await readOwners(), before);
+    assert.deepEqual(await readOwners(), before);
     for (const event of events.slice(HISTORY.length)) models.apply(event);
     const after = { ...before, 'library.example': 'town' };
-    assert.deepEqual(await owners(), after);
-    assert.deepEqual(await owners(), after);
-    assert.deepEqual(sent, [3, 0, 4, 0]);
+    assert.deepEqual(await readOwners(), after);
+    assert.deepEqual(await readOwners(), after);
+    assert.deepEqual(sentOwnerCounts, [3, 0, 4, 0]);
   });
 });
 

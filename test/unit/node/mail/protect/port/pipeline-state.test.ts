@@ -8,11 +8,12 @@ import { createPipelineStateWriter, readPipelineState } from '#node/mail/protect
 
 describe('messages waiting in the pipeline', () => {
   it('are counted once each, by their last reason', (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'sealgate-line-state-'));
+    const folder = mkdtempSync(join(tmpdir(), 'sealgate-pipeline-state-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const layout = { pipelineState: join(folder, 'state.json') };
     const { setWaitReason } = createPipelineStateWriter(layout);
-    const listWaits = () => readPipelineState(layout).waits.map(({ reason, mails }) => `${mails} ${reason}`);
+    const listWaits = () =>
+      readPipelineState(layout).waits.map(({ reason, mails: count }) => `${count} ${reason}`);
     for (const id of ['a', 'b', 'c', 'a']) setWaitReason(id, 'no keys');
     setWaitReason('b', 'no disk');
     setWaitReason('never waited', null);

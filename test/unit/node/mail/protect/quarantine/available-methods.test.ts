@@ -1,4 +1,4 @@
-/** A message must not be released, and held again, for a method that it cannot use. */
+/** A message must not be released, and quarantined again, for a method that it cannot use. */
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';

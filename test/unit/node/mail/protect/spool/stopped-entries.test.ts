@@ -32,7 +32,7 @@ const onDomain = (act: string, domain = 'mail.partner.example', at = 2000): Step
   action: { type: 'DomainQueueActed', act, domain, mails: 1, at },
 });
 
-async function isHeld(
+async function isOnHold(
   steps: Step[],
   { address = OTTO, kind = 'mail', spoolId = SPOOL_ID } = {},
 ): Promise<boolean> {
@@ -58,66 +58,66 @@ async function isHeld(
 
 for (const act of ['stop', 'remove', 'giveBack']) {
   it(`holds earlier mail for the domain after "${act}"`, async () => {
-    assert.equal(await isHeld([onDomain(act)]), true);
-    assert.equal(await isHeld([onDomain(act, '.partner.example')]), true);
+    assert.equal(await isOnHold([onDomain(act)]), true);
+    assert.equal(await isOnHold([onDomain(act, '.partner.example')]), true);
     assert.equal(
-      await isHeld([onDomain(act, 'xn--bcher-kva.example')], { address: 'a@Bücher.example' }),
+      await isOnHold([onDomain(act, 'xn--bcher-kva.example')], { address: 'a@Bücher.example' }),
       true,
     );
-    assert.equal(await isHeld([onDomain(act, 'partner.example')]), false);
-    assert.equal(await isHeld([onDomain(act, undefined, ACCEPTED_AT_MS - 1)]), false);
+    assert.equal(await isOnHold([onDomain(act, 'partner.example')]), false);
+    assert.equal(await isOnHold([onDomain(act, undefined, ACCEPTED_AT_MS - 1)]), false);
   });
 
   it(`respects only a later release of the same entry after "${act}"`, async () => {
     for (const type of ['QueuedMailRetried', 'HeldMailReleased']) {
-      assert.equal(await isHeld([onDomain(act), onMessage(type, [OTTO])]), false);
-      assert.equal(await isHeld([onMessage(type, [OTTO]), onDomain(act)]), true);
-      assert.equal(await isHeld([onDomain(act), onMessage(type, ['eve@other.example'])]), true);
+      assert.equal(await isOnHold([onDomain(act), onMessage(type, [OTTO])]), false);
+      assert.equal(await isOnHold([onMessage(type, [OTTO]), onDomain(act)]), true);
+      assert.equal(await isOnHold([onDomain(act), onMessage(type, ['eve@other.example'])]), true);
     }
   });
 }
 
 it('ends a hold when the domain is resumed, but not if its mail was deleted', async () => {
   const resume = onDomain('resume', '.example');
-  assert.equal(await isHeld([onDomain('stop'), resume]), false);
-  assert.equal(await isHeld([resume, onDomain('stop'), onDomain('retry')]), true);
-  assert.equal(await isHeld([onDomain('remove'), resume]), true);
-  assert.equal(await isHeld([onDomain('retry'), resume]), false);
+  assert.equal(await isOnHold([onDomain('stop'), resume]), false);
+  assert.equal(await isOnHold([resume, onDomain('stop'), onDomain('retry')]), true);
+  assert.equal(await isOnHold([onDomain('remove'), resume]), true);
+  assert.equal(await isOnHold([onDomain('retry'), resume]), false);
 });
 
 it('compares an action with the time at which an invitation was queued, because its spool ID has no time', async () => {
   const spoolId = newSpoolId('a', 1, 0);
-  assert.equal(await isHeld([onDomain('stop')], { spoolId }), false);
-  assert.equal(await isHeld([onDomain('stop', undefined, 4000)], { spoolId }), true);
+  assert.equal(await isOnHold([onDomain('stop')], { spoolId }), false);
+  assert.equal(await isOnHold([onDomain('stop', undefined, 4000)], { spoolId }), true);
 });
 
 it('holds the rest of a message if the record of an action omits recipients', async () => {
   for (const type of ['QueuedMailStopped', 'QueuedMailDeleted', 'QueuedMailReturned', 'HeldMailDropped']) {
-    assert.equal(await isHeld([onMessage(type, TRUNCATED_RECIPIENTS)]), true);
-    assert.equal(await isHeld([onMessage(type, TRUNCATED_RECIPIENTS)], { kind: 'dsn' }), false);
-    assert.equal(await isHeld([onMessage(type, TRUNCATED_RECIPIENTS.slice(1))]), false);
+    assert.equal(await isOnHold([onMessage(type, TRUNCATED_RECIPIENTS)]), true);
+    assert.equal(await isOnHold([onMessage(type, TRUNCATED_RECIPIENTS)], { kind: 'dsn' }), false);
+    assert.equal(await isOnHold([onMessage(type, TRUNCATED_RECIPIENTS.slice(1))]), false);
     assert.equal(
-      await isHeld([
+      await isOnHold([
         onMessage(type, TRUNCATED_RECIPIENTS),
         onMessage('QueuedMailRetried', TRUNCATED_RECIPIENTS),
       ]),
       false,
     );
   }
-  assert.equal(await isHeld([onMessage('HeldMailPreviewed', TRUNCATED_RECIPIENTS)]), false);
+  assert.equal(await isOnHold([onMessage('HeldMailPreviewed', TRUNCATED_RECIPIENTS)]), false);
 });
 
 it('does not apply an action on a notice to the message for the same recipient', async () => {
   const notice = buildQueueId(SPOOL_ID, 2, [OTTO, 'notice']);
-  assert.equal(await isHeld([onDomain('stop'), onMessage('QueuedMailRetried', [OTTO], notice)]), true);
-  assert.equal(await isHeld([onMessage('QueuedMailStopped', [OTTO], notice)]), false);
-  assert.equal(await isHeld([onMessage('QueuedMailDeleted', [OTTO], notice)]), false);
+  assert.equal(await isOnHold([onDomain('stop'), onMessage('QueuedMailRetried', [OTTO], notice)]), true);
+  assert.equal(await isOnHold([onMessage('QueuedMailStopped', [OTTO], notice)]), false);
+  assert.equal(await isOnHold([onMessage('QueuedMailDeleted', [OTTO], notice)]), false);
 });
 
 it('holds the remainder of a partly delivered entry that was put on hold or deleted', async () => {
   const entry = buildQueueId(SPOOL_ID, 0, ['delivered@other.example', OTTO]);
   const hold = onMessage('QueuedMailStopped', [OTTO], entry);
-  assert.equal(await isHeld([hold]), true);
-  assert.equal(await isHeld([onMessage('QueuedMailDeleted', [OTTO], entry)]), true);
-  assert.equal(await isHeld([hold, onMessage('QueuedMailRetried', [OTTO], entry)]), false);
+  assert.equal(await isOnHold([hold]), true);
+  assert.equal(await isOnHold([onMessage('QueuedMailDeleted', [OTTO], entry)]), true);
+  assert.equal(await isOnHold([hold, onMessage('QueuedMailRetried', [OTTO], entry)]), false);
 });

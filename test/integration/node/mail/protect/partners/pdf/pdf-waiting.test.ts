@@ -48,7 +48,7 @@ let nowMs = AT;
 let isCutOff = false;
 let appliedPosition = 0n;
 let outbox: Outbox;
-let pendingFactCount = 0;
+let pendingEventCount = 0;
 let ports: PdfPasswordPorts & Pick<PdfWaitPorts, 'layout' | 'hostname' | 'signSystemMail'>;
 
 /** The messenger records its requests and responds as configured. */
@@ -58,8 +58,8 @@ let messengerStatus = 200;
 const orders: { headers: IncomingHttpHeaders; body: Buffer }[] = [];
 
 async function updateModels(): Promise<void> {
-  const all = await gateway.events();
-  for (const event of all.slice(Number(appliedPosition))) {
+  const events = await gateway.events();
+  for (const event of events.slice(Number(appliedPosition))) {
     models.apply(event);
     appliedPosition = event.position;
   }
@@ -111,7 +111,7 @@ before(async () => {
     layout: gateway.layout,
     ledger: { ...ports.ledger, status: async () => ({ writable: !isCutOff }) as LogStatus },
     onSizeChange: (count) => {
-      pendingFactCount = count;
+      pendingEventCount = count;
     },
     log: ports.log,
   });
@@ -211,11 +211,11 @@ describe('a password that is delivered by the messenger', () => {
     const second = await createPdfPasswordHandler(ports)(request);
     assert.ok(second.kind === 'ready' && second.isNew && second.delivery === 'messenger');
     assert.equal(orders.length, 2);
-    const [refused, accepted] = orders;
-    if (!refused || !accepted) return assert.fail();
+    const [rejected, accepted] = orders;
+    if (!rejected || !accepted) return assert.fail();
     assert.equal(
       accepted.headers['sealgate-order'],
-      refused.headers['sealgate-order'],
+      rejected.headers['sealgate-order'],
       'a repeated order has the same ID',
     );
     const { publicKey } = await gateway.ports.keys.signMessengerRequest({ data: new Uint8Array(0) });
@@ -260,7 +260,7 @@ describe('a password that the messenger accepts while there is no quorum', () =>
       'ready',
     );
     assert.equal(orders.length, ordersBefore + 2, 'one rejected order and one accepted order');
-    assert.equal(pendingFactCount, 1);
+    assert.equal(pendingEventCount, 1);
     const arePasswordsHandedOver = (): boolean =>
       models.pdf.getPair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
     assert.equal(arePasswordsHandedOver(), false);
@@ -268,10 +268,10 @@ describe('a password that the messenger accepts while there is no quorum', () =>
     await until(
       async () => {
         await updateModels();
-        return arePasswordsHandedOver() && pendingFactCount === 0;
+        return arePasswordsHandedOver() && pendingEventCount === 0;
       },
       60_000,
-      () => `${pendingFactCount} facts`,
+      () => `${pendingEventCount} pending events`,
     );
     const handovers = (await gateway.kinds()).filter((kind) => kind === 'PdfPasswordHandedOver');
     assert.equal(handovers.length, 2, 'this handover and that of the previous test');

@@ -143,9 +143,9 @@ const requestMailbox = (recipient: string, reset = false, sender = alice) => {
 };
 
 /** What was queued for a mailbox since the last call, each with its follow-up message. */
-async function publishedNotices(): Promise<{ isClosed: boolean; mail: string }[]> {
+async function publishedNotices(): Promise<{ isClosed: boolean; email: string }[]> {
   await publishAccountChanges(ports);
-  const notices: { isClosed: boolean; mail: string }[] = [];
+  const notices: { isClosed: boolean; email: string }[] = [];
   const folder = gateway.layout.queueReady;
   for (const name of readdirSync(folder)) {
     const file = await openSealedFile<QueueHeader>(join(folder, name), async (box) =>
@@ -159,8 +159,8 @@ async function publishedNotices(): Promise<{ isClosed: boolean; mail: string }[]
       'it lasts long enough to reach a server that was down for weeks',
     );
     const { record } = webmail.delivery as { record: { isClosed: boolean } };
-    const mail = then.map((notice) => Buffer.from(notice.mail, 'base64').toString('latin1')).join('');
-    notices.push({ isClosed: record.isClosed, mail });
+    const email = then.map((notice) => Buffer.from(notice.mail, 'base64').toString('latin1')).join('');
+    notices.push({ isClosed: record.isClosed, email });
   }
   return notices;
 }
@@ -175,17 +175,17 @@ describe('an external user who must choose a password', () => {
     );
     assert.equal((await requestMailbox(mia)).kind, 'deferred');
     const [invitation, ...others] = await publishedNotices();
-    assert.match(invitation?.mail ?? '', /\/welcome\//);
+    assert.match(invitation?.email ?? '', /\/welcome\//);
     assert.deepEqual(others, []);
     assert.deepEqual(await publishedNotices(), []);
     nowMs += 3 * DAY_MS;
-    assert.match((await publishedNotices())[0]?.mail ?? '', /Subject: Reminder/);
+    assert.match((await publishedNotices())[0]?.email ?? '', /Subject: Reminder/);
     assert.deepEqual(await publishedNotices(), []);
     nowMs += 11 * DAY_MS;
     await publishedNotices();
     assert.equal(currentAccount(models.webmail.listAccounts(mia)).closed?.by, 'gateway');
     // The servers are notified, but the external user gets no email about it.
-    assert.deepEqual(await publishedNotices(), [{ isClosed: true, mail: '' }]);
+    assert.deepEqual(await publishedNotices(), [{ isClosed: true, email: '' }]);
     nowMs += 1;
     assert.equal((await requestMailbox(mia)).kind, 'deferred', 'a later message needs a new invitation');
     await publishedNotices();
@@ -277,10 +277,9 @@ describe('an external user to whom two organisations write', () => {
     assert.notEqual(first.record.publicKey, second.record.publicKey);
     await publishedNotices();
     await updateModels();
-    assert.deepEqual(
-      listAccounts(models, models.webmail.listAccounts(ida)).map(({ isSuperseded }) => isSuperseded),
-      [false, false],
-    );
+    const accounts = listAccounts(models, models.webmail.listAccounts(ida));
+    assert.equal(accounts.length, 2);
+    for (const { isSuperseded } of accounts) assert.equal(isSuperseded, false);
     assert.ok(models.webmail.listAccounts(ida).every(({ isSuperseded }) => !isSuperseded));
   });
 

@@ -56,10 +56,12 @@ describe('previews', () => {
 
   it('are refused when the user’s queue or the common one is full', async (t) => {
     const { preview, settle } = simulate(t);
-    const own = await settle(Promise.all(Array.from({ length: 5 }, () => preview('a', 1))));
-    assert.deepEqual(own, ['done', 'done', 'done', 'done', BUSY]);
-    const all = await settle(Promise.all(Array.from({ length: 21 }, (_, i) => preview(`user ${i}`, 1))));
-    assert.deepEqual(all.slice(-2), ['done', BUSY]);
+    const oneUser = await settle(Promise.all(Array.from({ length: 5 }, () => preview('a', 1))));
+    assert.deepEqual(oneUser, ['done', 'done', 'done', 'done', BUSY]);
+    const manyUsers = await settle(
+      Promise.all(Array.from({ length: 21 }, (_, i) => preview(`user ${i}`, 1))),
+    );
+    assert.deepEqual(manyUsers.slice(-2), ['done', BUSY]);
   });
 
   it('stop when they time out', async (t) => {
@@ -70,7 +72,7 @@ describe('previews', () => {
     assert.equal(thread.steps.join(''), 'bbb');
   });
 
-  it('get a quarter of the thread, however many users ask', async (t) => {
+  it('get a quarter of the thread, however many users request them', async (t) => {
     const { thread, preview, settle } = simulate(t);
     for (let i = 0; Date.now() < 20_000; i++) await settle(preview(`user ${i}`, 15));
     assert.ok(thread.cpuMs <= 1000 + STEP_MS + Date.now() / 4, `${thread.cpuMs} ms of ${Date.now()}`);

@@ -32,7 +32,7 @@ async function emailsAfter(
     ledger: memoryLedger(),
     journal: { write() {} },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => box },
-    write: async (mail: SystemMessage) => void emails.push(mail),
+    write: async (email: SystemMessage) => void emails.push(email),
   } as never);
   for (const [note, item, overrides] of notes) {
     const metadata = {

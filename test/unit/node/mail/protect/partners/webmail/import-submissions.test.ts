@@ -15,18 +15,18 @@ import { until } from '#test/support/gateway/until.ts';
 it('sends sign-in codes while the log accepts no changes', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
   const { privateKey, publicKey } = newBoxKey();
-  const about = { mailbox: '0'.repeat(32), atMs: 1 };
+  const common = { mailbox: '0'.repeat(32), atMs: 1 };
   const notes: Note[] = [
-    { note: 'closed', ...about },
-    { note: 'language', ...about, language: 'de' },
-    { note: 'code', ...about, code: '12345678', language: 'de' },
+    { note: 'closed', ...common },
+    { note: 'language', ...common, language: 'de' },
+    { note: 'code', ...common, code: '12345678', language: 'de' },
   ];
   for (const [i, note] of notes.entries())
     writeFileSync(
       join(folder, `n.${`${i}`.repeat(26)}.sgf`),
       Buffer.concat(new Sealer(publicKey).sealAll({ v: 1, told: note }, [])),
     );
-  const requests: string[] = [];
+  const handledNotes: string[] = [];
   let isLogUnavailable = true;
   const key = importBoxPrivateKey(privateKey);
   const stop = startSubmissionImport({
@@ -35,7 +35,7 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
     models: { webmail: { findAccountByName: () => ({}) } },
     async handleNotification({ note }: Note) {
-      requests.push(note);
+      handledNotes.push(note);
       if (isLogUnavailable && note !== 'code')
         throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
     },
@@ -46,7 +46,11 @@ it('sends sign-in codes while the log accepts no changes', async () => {
     10_000,
     () => listSealedFiles().join(' '),
   );
-  deepEqual(requests.slice(0, 3), ['closed', 'language', 'code'], 'a waiting note does not block the next');
+  deepEqual(
+    handledNotes.slice(0, 3),
+    ['closed', 'language', 'code'],
+    'a waiting note does not block the next',
+  );
   isLogUnavailable = false;
   await until(
     () => listSealedFiles().length === 0,
