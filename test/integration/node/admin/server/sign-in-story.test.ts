@@ -1,5 +1,5 @@
 /**
- * Sessions and two-factor authentication on two gateways that share one log.
+ * Sessions and two-factor authentication on two gateways that share one event log.
  *
  * @story
  */
@@ -14,7 +14,7 @@ import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { softwarePasskey } from '#test/support/node/admin/server/software-passkey.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
-const PAGE = 'https://gateway.example.org';
+const ADMIN_UI_URL = 'https://gateway.example.org';
 const STEP_MS = 30_000;
 let servers: Awaited<ReturnType<typeof twoAdminServers>>;
 type Browser = ReturnType<typeof servers.browser>;
@@ -112,8 +112,8 @@ describe('a session', () => {
     assert.equal(await enable(), 'needs-confirmation');
     await anna.call('a', 'session.confirm', { password: PASSWORD });
     assert.equal(await enable(), undefined);
-    const common = { current: PASSWORD, next: 'password1234' };
-    assert.equal(await anna.call('a', 'session.changePassword', common), 'guessable');
+    const commonPassword = { current: PASSWORD, next: 'password1234' };
+    assert.equal(await anna.call('a', 'session.changePassword', commonPassword), 'guessable');
   });
 });
 
@@ -207,7 +207,7 @@ describe('two-factor authentication with an authenticator app', () => {
 
 /** A software passkey can send what a browser never would. `test/system/e2e/sign-in-page.test.ts` uses Chromium's authenticator. */
 describe('a passkey', () => {
-  const passkey = softwarePasskey(PAGE);
+  const passkey = softwarePasskey(ADMIN_UI_URL);
   const passkeyResponse = async (type: string, options?: Parameters<typeof passkey>[2]) =>
     passkey(type, await servers.browser().call('a', 'session.challenge', {}), options);
   const signInWithPasskey = async (gateway: 'a' | 'b', passkey: object): Promise<string> =>
@@ -218,7 +218,7 @@ describe('a passkey', () => {
     await paul.call('b', 'session.addPasskey', {
       ...(await passkeyResponse('create')),
       name: 'key',
-      page: PAGE,
+      page: ADMIN_UI_URL,
     });
     const unverified = await passkeyResponse('get', { isVerified: false });
     assert.equal(await signInWithPasskey('b', unverified), 'wrong');

@@ -22,7 +22,7 @@ import {
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { twoAdminServers } from './two-admin-servers.ts';
 
-const PAGE = 'https://gateway.example.org';
+const ADMIN_UI_URL = 'https://gateway.example.org';
 const ROLES = [
   { value: 'it', role: 'administrator' },
   { value: 'audit', role: 'auditor' },
@@ -35,7 +35,7 @@ let jobs: ReturnType<typeof createProviderChecksJob>[];
 
 const asActor = (operator: string) => ({ ...servers.real.asActor(operator), atMs: servers.clock.nowMs });
 const readEvents = (kind: string) =>
-  servers.real.parts.ledger.read(1n, 10_000).then((all) => all.filter((event) => event.kind === kind));
+  servers.real.parts.ledger.read(1n, 10_000).then((events) => events.filter((event) => event.kind === kind));
 
 before(async () => {
   servers = await twoAdminServers({ exchange: (request) => provider.exchange(request) });
@@ -57,7 +57,7 @@ function configure(overrides: object = {}) {
     issuer: provider.issuer,
     ...STAND_IN_CLIENT,
     trust: '',
-    pages: [PAGE],
+    pages: [ADMIN_UI_URL],
     scopes: '',
   };
   const requirements = { checkAccounts: true, graceHours: 24, acr: [], amr: [] };
@@ -105,7 +105,10 @@ function user(claims: object = { groups: ['it'] }) {
   const setClaims = (next: object) => provider.users.set(id, { upn: `${id}@example.org`, ...next });
   setClaims(claims);
   async function signInAtProvider(confirms = false): Promise<string> {
-    const { url, ticket } = await browser.call('a', 'session.beginAtProvider', { page: PAGE, confirms });
+    const { url, ticket } = await browser.call('a', 'session.beginAtProvider', {
+      page: ADMIN_UI_URL,
+      confirms,
+    });
     return (
       await browser.call('a', 'session.finishAtProvider', { ticket, query: provider.authorize(url, id) })
     ).kind;

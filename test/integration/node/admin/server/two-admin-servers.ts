@@ -1,4 +1,4 @@
-/** Two web servers on one real log and one real `keys`, each with read models and an outbox of its own, as in a cluster. */
+/** Two web servers on one real event log and one real `keys` process, each with read models and an outbox of its own, as in a cluster. */
 
 import { join } from 'node:path';
 import type { Role } from '#domain/admin/operators/role.ts';
@@ -63,7 +63,7 @@ export async function twoAdminServers(
     const stopped = Promise.withResolvers<void>();
     const models = new ReadModels();
     const feed = await subscribeReadModels({ ...real.parts.ledger, subscribe: follow }, models);
-    const own = {
+    const baseDeps = {
       ...real.parts,
       settings: { node: name },
       models,
@@ -86,20 +86,20 @@ export async function twoAdminServers(
             await createPeerRequestDispatcher(claims.get(node)?.peerHandlers ?? [])(JSON.parse(request)),
           )
         : null;
-    const layout = dataLayout(join(own.layout.root, name));
+    const layout = dataLayout(join(baseDeps.layout.root, name));
     const codes = createCodeClaims(
-      { ...own, cluster: { view }, peerProxy: { adminRequest } },
-      openLocalStore(layout, own.log),
+      { ...baseDeps, cluster: { view }, peerProxy: { adminRequest } },
+      openLocalStore(layout, baseDeps.log),
     );
     claims.set(name, codes);
     const parts = {
-      ...own,
+      ...baseDeps,
       codes,
-      outbox: createSessionOutbox(own, layout),
+      outbox: createSessionOutbox(baseDeps, layout),
     };
     const operators = createOperatorsService({ ...real.parts, models, feed });
     const port = createSignInService(parts, operators);
-    const tokens = tokensService({ ...real.parts, models, feed, nowMs: own.nowMs });
+    const tokens = tokensService({ ...real.parts, models, feed, nowMs: baseDeps.nowMs });
     const web = await serveServices(real.parts, { operators, signIn: port, tokens }, parts);
     async function stop(): Promise<void> {
       await web.stop();
@@ -148,8 +148,8 @@ export async function twoAdminServers(
           browser.cookie = headers.get('set-cookie')?.split(';')[0] ?? browser.cookie;
           return error ? (error.data.refusal ?? error.data.code) : data;
         },
-        signIn: async (at: keyof typeof all, name: string, more: object = {}): Promise<string> =>
-          (await browser.call(at, 'session.signIn', { name, password: PASSWORD, ...more })).kind,
+        signIn: async (at: keyof typeof all, name: string, extra: object = {}): Promise<string> =>
+          (await browser.call(at, 'session.signIn', { name, password: PASSWORD, ...extra })).kind,
         isIn: async (at: keyof typeof all) => (await browser.call(at, 'session.current')) !== null,
       };
       return browser;

@@ -13,7 +13,7 @@ import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const mia = 'mia@client.example';
-const ALL = { search: '', state: null, page: 0, pageRows: 25 };
+const UNFILTERED = { search: '', state: null, page: 0, pageRows: 25 };
 const TOKEN = formatPairingToken({
   host: 'mail.example.org',
   port: 8446,
@@ -34,12 +34,12 @@ describe('webmail administration', () => {
     };
     webmail = webmailService({ ...gateway.parts, traces });
     const { parts, asActor } = gateway;
-    const mail = { spoolId: 'gw.1.a', sender: 'anna@example.org', invitedUntil: null };
+    const message = { spoolId: 'gw.1.a', sender: 'anna@example.org', invitedUntil: null };
     await openAccount(
       parts,
       { address: mia, suffix: '' },
       parts.models.pdf.policy,
-      mail,
+      message,
       asActor('anna', 'first mail'),
     );
     await awaitReadModels(parts);
@@ -74,7 +74,9 @@ describe('webmail administration', () => {
 
   it('lists accounts by state and address', async () => {
     const listStates = async (request: object): Promise<string[]> =>
-      (await webmail.accounts({ ...ALL, ...request })).rows.map((row) => `${row.address} ${row.state}`);
+      (await webmail.accounts({ ...UNFILTERED, ...request })).rows.map(
+        (row) => `${row.address} ${row.state}`,
+      );
     assert.deepEqual(await listStates({}), [`${mia} told`]);
     assert.deepEqual(await listStates({ search: 'CLIENT' }), [`${mia} told`]);
     assert.deepEqual(await listStates({ search: 'nobody' }), []);

@@ -12,10 +12,11 @@ import { jsonReply, type PeerRoute, readWholeBody } from '#node/cluster/peer/lin
 import { type PeerServer, type PeerTls, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { type ScratchAuthority, scratchAuthority } from './scratch-ca.ts';
 
-const SECOND = 'gw-2-00000002';
+const SERVER_NODE = 'gw-1-00000001';
+const CLIENT_NODE = 'gw-2-00000002';
 const BODY_BYTES_MAX = 1024;
-const members = new Set([SECOND]);
-let authority: ScratchAuthority;
+const members = new Set([CLIENT_NODE]);
+let ca: ScratchAuthority;
 let server: PeerServer;
 let serverTls: PeerTls;
 const formerCertificates = new Map<string, string>();
@@ -50,7 +51,7 @@ const endlessRoute: PeerRoute = { method: 'GET', prefix: 'endless', handle: () =
 
 function createClient(
   tls: PeerTls,
-  node = 'gw-1-00000001',
+  node = SERVER_NODE,
 ): (options: object) => ReturnType<PeerClient['request']> {
   const client = createPeerClient({ tls: () => tls, resolveAddress: () => `127.0.0.1:${server.port}` });
   clients.push(client);
@@ -58,8 +59,8 @@ function createClient(
 }
 
 before(async () => {
-  authority = await scratchAuthority();
-  serverTls = await authority.issueTls('gw-1-00000001', ['127.0.0.1', '::1', 'gw.example.org']);
+  ca = await scratchAuthority();
+  serverTls = await ca.issueTls(SERVER_NODE, ['127.0.0.1', '::1', 'gw.example.org']);
   server = await startPeerServer({
     address: '127.0.0.1',
     port: 0,
@@ -78,7 +79,7 @@ after(async () => {
 describe('a request between gateways', () => {
   it('is accepted from a member, with its path, query and body', async () => {
     const body = Buffer.from('hello');
-    const response = await createClient(await authority.issueTls(SECOND))({
+    const response = await createClient(await ca.issueTls(CLIENT_NODE))({
       path: '/echo/a%2Fb/c?at=7',
       body,
     });
@@ -86,7 +87,7 @@ describe('a request between gateways', () => {
     assert.equal(response.status, 200);
     assert.equal(response.headers['content-type'], 'application/json');
     assert.deepEqual(JSON.parse(response.body.toString()), {
-      from: SECOND,
+      from: CLIENT_NODE,
       path: ['a/b', 'c'],
       at: '7',
       sha256,
@@ -94,24 +95,24 @@ describe('a request between gateways', () => {
   });
 
   it('is rejected from a non-member, without a certificate, or with one from another CA', async () => {
-    const stranger = await authority.issueTls('gw-9-00000009');
+    const stranger = await ca.issueTls('gw-9-00000009');
     assert.equal((await createClient(stranger)({})).status, 401);
-    const foreign = await (await scratchAuthority()).issueTls(SECOND);
-    assert.equal((await createClient({ ...foreign, ca: authority.pem })({})).status, 401);
-    const withoutCertificate = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
+    const foreign = await (await scratchAuthority()).issueTls(CLIENT_NODE);
+    assert.equal((await createClient({ ...foreign, ca: ca.pem })({})).status, 401);
+    const withoutCertificate = { cert: undefined, key: undefined, ca: ca.pem } as unknown as PeerTls;
     assert.equal((await createClient(withoutCertificate)({})).status, 401);
   });
 
   it('is rejected as soon as the member is removed', async () => {
-    const call = createClient(await authority.issueTls(SECOND));
+    const call = createClient(await ca.issueTls(CLIENT_NODE));
     assert.equal((await call({})).status, 200);
-    members.delete(SECOND);
+    members.delete(CLIENT_NODE);
     assert.equal((await call({})).status, 401);
-    members.add(SECOND);
+    members.add(CLIENT_NODE);
   });
 
   it('reaches only the join route without a certificate, and only with a short body', async () => {
-    const withoutCertificate = { cert: undefined, key: undefined, ca: authority.pem } as unknown as PeerTls;
+    const withoutCertificate = { cert: undefined, key: undefined, ca: ca.pem } as unknown as PeerTls;
     const call = createClient(withoutCertificate);
     const joined = await call({ method: 'POST', path: '/join', body: Buffer.from('abc') });
     assert.deepEqual(JSON.parse(joined.body.toString()), { from: '', sizeBytes: 3 });
@@ -120,7 +121,7 @@ describe('a request between gateways', () => {
   });
 
   it('fails if the server is not the intended gateway, or its CA is not trusted', async () => {
-    const tls = await authority.issueTls(SECOND);
+    const tls = await ca.issueTls(CLIENT_NODE);
     await assert.rejects(
       createClient(tls, 'gw-3-00000003')({}),
       (error: PeerError) => error.code === 'unreachable',
@@ -130,7 +131,7 @@ describe('a request between gateways', () => {
   });
 
   it('gets an empty 500 for an internal error and 404 for an unknown path, and leaves the connection usable after a timeout', async () => {
-    const call = createClient(await authority.issueTls(SECOND));
+    const call = createClient(await ca.issueTls(CLIENT_NODE));
     const fault = await call({ method: 'GET', path: '/broken' });
     assert.equal(fault.status, 500);
     assert.equal(fault.body.toString(), '');
@@ -143,7 +144,7 @@ describe('a request between gateways', () => {
   });
 
   it('carries eight large bodies at once', async () => {
-    const call = createClient(await authority.issueTls(SECOND));
+    const call = createClient(await ca.issueTls(CLIENT_NODE));
     const piece = Buffer.alloc(1024 * 1024, 7);
     const pieceCount = 20;
     const expectedHash = createHash('sha256');
@@ -174,7 +175,6 @@ describe('a request between gateways', () => {
 describe('closing while the network link is cut', () => {
   /** Far below the timeouts of handshakes and requests. */
   const PROMPTLY = { timeout: 5000 };
-  const NODE = 'gw-1-00000001';
 
   /** A server, and a client whose connections to it go silent at `cut`, like a pulled cable. */
   async function createLink(t: TestContext) {
@@ -195,7 +195,7 @@ describe('closing while the network link is cut', () => {
       if (!isCut) clientSide.pipe(serverSide).pipe(clientSide);
     });
     await once(wire.listen(0, '127.0.0.1'), 'listening');
-    const tls = await authority.issueTls(SECOND);
+    const tls = await ca.issueTls(CLIENT_NODE);
     const address = `127.0.0.1:${(wire.address() as AddressInfo).port}`;
     const client = createPeerClient({ tls: () => tls, resolveAddress: () => address });
     t.after(() => {
@@ -207,7 +207,7 @@ describe('closing while the network link is cut', () => {
     return {
       target,
       client,
-      request: () => client.request(NODE, { method: 'PUT', path: '/echo', timeoutMs: 20_000 }),
+      request: () => client.request(SERVER_NODE, { method: 'PUT', path: '/echo', timeoutMs: 20_000 }),
       cut() {
         isCut = true;
         for (const socket of sockets) socket.unpipe().pause();

@@ -22,7 +22,7 @@ const fileName = (id: string): string => `${id}.sgf`;
 const newMessageId = (node: string): string => newSpoolId(node, 1, Date.now());
 const listCopies = (gateway: FakeGateway): string[] =>
   gateway.names(gateway.layout.shadow).filter((name) => name.endsWith('.sgf'));
-const failWith = (what: string) => () => what;
+const failWith = (reason: string) => () => reason;
 
 /** The pipeline has queued one copy of the message, and the original is kept. */
 async function queueCopy(gateway: FakeGateway, id: string, ...recipients: string[]): Promise<string> {
@@ -56,11 +56,11 @@ describe('a message with a copy', () => {
       const id = newMessageId('a');
       const bytes = randomBytes(size);
       assert.equal(await a.accept(id, bytes), true);
-      const holder = [cluster.at('b'), cluster.at('c')].filter((gateway) =>
+      const holders = [cluster.at('b'), cluster.at('c')].filter((gateway) =>
         listCopies(gateway).includes(fileName(id)),
       );
-      assert.equal(holder.length, 1);
-      assert.deepEqual(readFileSync(join(holder[0]!.layout.shadow, 'a', '1', fileName(id))), bytes);
+      assert.equal(holders.length, 1);
+      assert.deepEqual(readFileSync(join(holders[0]!.layout.shadow, 'a', '1', fileName(id))), bytes);
     }
     assert.equal(a.shadow.counts().mirrored, 2);
     assert.equal(a.shadow.counts().unmirrored, 0);

@@ -67,7 +67,7 @@ function writeQueueState({ layout }: FakeGateway, id: string, isOnHold: boolean)
 const readDrainState = (node: string): Promise<DrainState> =>
   cluster.request('b', node, 'GET', '/drain') as Promise<DrainState>;
 
-async function waitForDrainState(node: string, condition: (now: DrainState) => boolean): Promise<void> {
+async function waitForDrainState(node: string, condition: (state: DrainState) => boolean): Promise<void> {
   let lastState: DrainState | null = null;
   const isConditionMet = async (): Promise<boolean> => {
     lastState = await readDrainState(node);
@@ -87,7 +87,7 @@ describe('a draining gateway', () => {
     mkdirSync(queueIncoming, { recursive: true });
     writeFileSync(file, 'partial');
     cluster.depart('a');
-    await waitForDrainState('a', (now) => now.queued === 1);
+    await waitForDrainState('a', ({ queued }) => queued === 1);
     const minuteAgo = new Date(Date.now() - 60_000);
     utimesSync(file, minuteAgo, minuteAgo);
     await waitForDrainState('a', ({ left }) => left === 0);
@@ -234,8 +234,8 @@ describe('a draining gateway', () => {
     cluster = await FakeCluster.of(['a', 'b']);
     const a = cluster.at('a');
     const ids = [newMessageId('a'), newMessageId('a'), newMessageId('a')] as const;
-    const [waiting, stopped, requested] = ids;
-    const names = ['waiting', 'stopped', 'requested'];
+    const [waiting, onHold, requested] = ids;
+    const names = ['waiting', 'onHold', 'requested'];
     const { spoolReady, spoolRetained, queueReady, queueCommands, shadow } = a.layout;
     // A drain puts a message on hold only if it can be handed over, which requires its original.
     for (const id of [waiting, requested]) {
@@ -245,7 +245,7 @@ describe('a draining gateway', () => {
     mkdirSync(queueReady, { recursive: true });
     for (const id of ids) {
       writeFileSync(join(queueReady, `${queueIdFor(id)}.sgf`), 'queued');
-      writeQueueState(a, id, id === stopped);
+      writeQueueState(a, id, id === onHold);
     }
     cluster.dropResponses('/shadow/take');
     cluster.depart('a');

@@ -57,7 +57,7 @@ export class FakeCluster {
   readonly #spools = new Map<string, Spool>();
   readonly #followers = new Map<string, (view: ClusterView) => void>();
   readonly #routes = new Map<string, readonly PeerRoute[]>();
-  readonly #ends = new Map<string, () => Promise<void>>();
+  readonly #stops = new Map<string, () => Promise<void>>();
   readonly #cutOff = new Set<string>();
   readonly #cutLinks = new Set<string>();
   readonly #streams = new Map<string, StoredEvent[]>();
@@ -65,7 +65,7 @@ export class FakeCluster {
   readonly #folders = new Map<string, string>();
   /** `<owner>/<epoch> <holder> <spoolId> <recipient>` of each finished recipient that a holder has acknowledged. */
   readonly #reported = new Set<string>();
-  #lostAnswers: string | null = null;
+  #lostResponsePath: string | null = null;
   /** In a pair without a witness, the gateway that runs etcd. */
   voter: string | null = null;
   #departure: Departure | null = null;
@@ -143,7 +143,7 @@ export class FakeCluster {
     const progress = createIpcClient(layout.progressSocket);
     const gateway = fakeGateway(node, layout, shadow, put, progress);
     this.gateways.set(node, gateway);
-    this.#ends.set(node, async () => {
+    this.#stops.set(node, async () => {
       put.close();
       progress.close();
       await shadow.stop();
@@ -152,12 +152,12 @@ export class FakeCluster {
     return gateway;
   }
 
-  /** Its lease ends too, unless it is back within a moment. */
+  /** Stops the gateway. Its lease expires too, unless `keepsLease` simulates a quick restart. */
   async end(node: string, { keepsLease = false } = {}): Promise<void> {
     this.gateways.delete(node);
     this.#routes.delete(node);
-    await this.#ends.get(node)?.();
-    this.#ends.delete(node);
+    await this.#stops.get(node)?.();
+    this.#stops.delete(node);
     if (!keepsLease) this.#alive.delete(node);
     this.publishView();
   }
@@ -225,14 +225,14 @@ export class FakeCluster {
 
   /** Requests to this path are executed, but their responses are lost. */
   dropResponses(path: string | null): void {
-    this.#lostAnswers = path;
+    this.#lostResponsePath = path;
   }
 
   /** A call from one gateway to another, with JSON in both directions. */
-  async request(from: string, to: string, method: string, path: string, question?: object): Promise<unknown> {
-    const body = question && Buffer.from(JSON.stringify(question));
-    const answer = await this.#request(from, to, { method, path, timeoutMs: 1, ...(body ? { body } : {}) });
-    return JSON.parse(answer.body.toString('utf8'));
+  async request(from: string, to: string, method: string, path: string, payload?: object): Promise<unknown> {
+    const body = payload && Buffer.from(JSON.stringify(payload));
+    const response = await this.#request(from, to, { method, path, timeoutMs: 1, ...(body ? { body } : {}) });
+    return JSON.parse(response.body.toString('utf8'));
   }
 
   /** Pushes the view, which renews the leases of running gateways. */
@@ -254,7 +254,7 @@ export class FakeCluster {
 
   #view(self: string): ClusterView {
     const superseded = !this.#names.includes(self);
-    const all = [...this.#spools.keys()].map((node): ClusterMember => {
+    const everyMember = [...this.#spools.keys()].map((node): ClusterMember => {
       const spool = this.spoolOf(node);
       return {
         node,
@@ -279,8 +279,8 @@ export class FakeCluster {
       quorum: !superseded,
       reason: '',
       superseded,
-      members: all.filter(({ node }) => this.#names.includes(node)),
-      formerMembers: all.filter(({ node }) => !this.#names.includes(node)),
+      members: everyMember.filter(({ node }) => this.#names.includes(node)),
+      formerMembers: everyMember.filter(({ node }) => !this.#names.includes(node)),
       departure: this.#departure,
       spoolEpoch: this.spoolOf(self).epoch,
       leaseUntilNs: process.hrtime.bigint() + BigInt(LEASE_MS) * 1_000_000n,
@@ -290,7 +290,7 @@ export class FakeCluster {
   async #request(from: string, to: string, options: PeerRequestOptions): Promise<PeerResponse> {
     const routes = this.#routes.get(to);
     if (!routes || !this.#names.includes(from) || this.#cutLinks.has([from, to].sort().join(' '))) {
-      throw new PeerError('unreachable', `${to} is out of reach`, true);
+      throw new PeerError('unreachable', `${to} is unreachable`, true);
     }
     const [pathname = '', search] = options.path.split('?');
     const [prefix, ...path] = pathname.slice(1).split('/');
@@ -301,20 +301,20 @@ export class FakeCluster {
     );
     if (!route) return { status: 404, headers: {}, body: Buffer.alloc(0) };
     const { body } = options;
-    const answer = await route.handle({
+    const response = await route.handle({
       from,
       path,
       query: new URLSearchParams(search),
       headers: options.headers ?? {},
       body: body instanceof Readable ? body : Readable.from(body ? [Buffer.from(body)] : []),
     });
-    if (pathname === '/shadow/progress' && answer.status === 204) this.#recordProgress(from, to, body);
-    if (this.#lostAnswers !== null && options.path.startsWith(this.#lostAnswers))
-      throw new PeerError('timeout', 'the answer was lost');
+    if (pathname === '/shadow/progress' && response.status === 204) this.#recordProgress(from, to, body);
+    if (this.#lostResponsePath !== null && options.path.startsWith(this.#lostResponsePath))
+      throw new PeerError('timeout', 'the response was lost');
     const pieces: Uint8Array[] = [];
-    if (answer.body instanceof Uint8Array) pieces.push(answer.body);
-    else if (answer.body) for await (const piece of answer.body) pieces.push(piece);
-    return { status: answer.status, headers: answer.headers ?? {}, body: Buffer.concat(pieces) };
+    if (response.body instanceof Uint8Array) pieces.push(response.body);
+    else if (response.body) for await (const piece of response.body) pieces.push(piece);
+    return { status: response.status, headers: response.headers ?? {}, body: Buffer.concat(pieces) };
   }
 
   #recordProgress(owner: string, holder: string, body: PeerRequestOptions['body']): void {
@@ -324,7 +324,7 @@ export class FakeCluster {
         this.#reported.add(`${owner}/${epoch} ${holder} ${spoolId} ${recipient}`);
   }
 
-  /** Whether a running holder has heard that the recipient has the message. It hears a round trip after it gets a copy. */
+  /** Whether a running holder was notified of the delivery. The notification follows a new copy by one round trip. */
   isReported(owner: string, spoolId: string, recipient: string): boolean {
     const { epoch } = this.spoolOf(owner);
     return [...this.gateways.keys()].some((holder) =>
@@ -354,22 +354,22 @@ function fakeGateway(
       mkdirSync(incoming, { recursive: true });
       const draft = join(incoming, `${spoolId}.tmp`);
       writeFileSync(draft, bytes);
-      const answer = await put.call<CopyReply>('copy', {
+      const response = await put.call<CopyReply>('copy', {
         spoolId,
         sizeBytes: bytes.length,
         bytes: bytes.length > 1000 ? null : bytes,
       });
       writeFileSync(join(layout.spoolReady, `${spoolId}.sgf`), readFileSync(draft));
       rmSync(draft);
-      return answer.outcome === 'copied';
+      return response.outcome === 'copied';
     },
     notify: (...notifications) => progress.call('notify', { notifications }),
     verdicts: async (...ids) => (await progress.call<{ verdicts: Verdict[] }>('verdicts', { ids })).verdicts,
-    names: (folder) => namesBelow(folder),
+    names: listFileNames,
   };
 }
 
-function namesBelow(folder: string): string[] {
+function listFileNames(folder: string): string[] {
   try {
     return readdirSync(folder, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile() && !/^\d+\.tmp$/.test(entry.name))

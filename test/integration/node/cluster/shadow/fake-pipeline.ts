@@ -41,12 +41,12 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   const queueFile = (queueId: string): string => join(layout.queueReady, `${queueId}.sgf`);
 
   function readRecipients(spoolId: string, path: string): string[] {
-    const all = readFileSync(path, 'utf8').split(',');
-    const done = readPriorProgress(layout, spoolId);
+    const addresses = readFileSync(path, 'utf8').split(',');
+    const progress = readPriorProgress(layout, spoolId);
     const header = {
-      envelope: { recipients: all.map((address) => ({ address })) },
+      envelope: { recipients: addresses.map((address) => ({ address })) },
     } as unknown as SpoolHeader;
-    return (done ? splitRemainingRecipients(header, done).remaining : header).envelope.recipients.map(
+    return (progress ? splitRemainingRecipients(header, progress).remaining : header).envelope.recipients.map(
       ({ address }) => address,
     );
   }
@@ -88,7 +88,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
 
   async function decide(spoolId: string): Promise<void> {
     const path = join(layout.spoolReady, `${spoolId}.sgf`);
-    const kept = join(layout.spoolRetained, `${spoolId}.sgf`);
+    const retainedPath = join(layout.spoolRetained, `${spoolId}.sgf`);
     if (!existsSync(path)) return;
     const recipients = readRecipients(spoolId, path).map((recipient, index) => {
       const queueId = route(spoolId, recipient, index);
@@ -98,7 +98,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
         isIncomplete: queueId === null,
       };
     });
-    renameSync(path, kept);
+    renameSync(path, retainedPath);
     removePriorProgress(layout, spoolId);
     const queued = recipients.flatMap(({ copies }) => copies.map(({ queueId }) => queueId));
     await gateway.notify({
@@ -110,7 +110,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
     });
   }
 
-  async function leave(queueId: string): Promise<void> {
+  async function dequeue(queueId: string): Promise<void> {
     journal({ gone: queueId });
     rmSync(queueFile(queueId), { force: true });
     await gateway.notify({ type: 'dequeued', spoolId: extractSpoolId(queueId)!, queueId });
@@ -119,7 +119,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   async function applyCommand(command: QueueCommand): Promise<void> {
     if (command.command === 'forget') for (const queueId of command.queueIds) journal({ forgotten: queueId });
     if (!('queueId' in command)) return;
-    if (command.command === 'delete') return leave(command.queueId);
+    if (command.command === 'delete') return dequeue(command.queueId);
     const state = listQueue(layout).deferred.find(({ queueId }) => queueId === command.queueId);
     if (state) journal({ ...state, held: command.command === 'hold' });
   }
@@ -131,15 +131,15 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
       rmSync(path);
     }
     for (const name of listFileNames(layout.spoolReady)) await decide(extractSpoolId(name)!);
-    for (const { queueId, recipients, held } of listQueue(layout).deferred) {
+    for (const { queueId, recipients, held: isOnHold } of listQueue(layout).deferred) {
       const spoolId = extractSpoolId(queueId)!;
       const { address } = recipients[0]!;
       const [verdict] = await gateway.verdicts(spoolId);
-      if (verdict === 'drop') await leave(queueId);
-      if (verdict !== 'proceed' || held || address.startsWith('later')) continue;
+      if (verdict === 'drop') await dequeue(queueId);
+      if (verdict !== 'proceed' || isOnHold || address.startsWith('later')) continue;
       delivered.push(`${spoolId} ${address}`);
       await gateway.notify({ type: 'delivered', spoolId, queueId, to: [address] });
-      await leave(queueId);
+      await dequeue(queueId);
     }
   }
 

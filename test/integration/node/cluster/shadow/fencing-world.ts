@@ -1,5 +1,5 @@
 /**
- * A seeded simulation of claims and fencing. Gateways use the real `OwnSpool`, `Takeover` and `MailRegistry`; etcd
+ * A seeded simulation of claims and fencing. Gateways use the real `OwnSpool`, `Takeover` and `MessageRegistry`; etcd
  * (leases and spool owners), the network and the clock are simulated, with partitions, pauses and restarts chosen by
  * the seed.
  *
@@ -26,11 +26,11 @@ const RENEW_MS = 5000;
 const DELIVER_MS = 900;
 const ACCEPT_MS = 1500;
 const GRACE_MS = 20_000;
-const ANSWER_MS = 5000;
+const RESPONSE_TIMEOUT_MS = 5000;
 const TAKEOVER_MS = 25_000;
 /** How long a gateway may take to notice that the other is back: a failed request, a pause, and the next request. */
-const NOTICE_MS = 2 * ANSWER_MS + 3000;
-const silent = pino({ level: 'silent' });
+const NOTICE_MS = 2 * RESPONSE_TIMEOUT_MS + 3000;
+const silentLog = pino({ level: 'silent' });
 
 /** The kind of cluster, and safeguards to disable to prove that the check notices. */
 export interface Controls {
@@ -45,9 +45,9 @@ export interface Controls {
   readonly blindToClaims?: boolean;
 }
 
-interface Mail {
+interface SimulatedMessage {
   readonly id: string;
-  rightful: string;
+  rightfulOwner: string;
   delivered: number;
   /** The sender received a 250 reply. */
   accepted: boolean;
@@ -64,9 +64,9 @@ export interface Outcome {
   readonly unclaimed: number;
 }
 
-interface Notes {
+interface FakeOwnerJournal {
   readonly adopted: Map<string, { epoch: number; to: string }>;
-  readonly before: Map<number, string>;
+  readonly previousClaimants: Map<number, string>;
   readonly unclaimed: Set<string>;
   ownerSupportsUnclaimed: boolean;
 }
@@ -96,10 +96,10 @@ class Gateway {
   togetherMs = Number.POSITIVE_INFINITY;
   /** Persistent state. */
   state: OwnState | null = null;
-  readonly mails = new Set<string>();
+  readonly messages = new Set<string>();
   readonly copies = new Map<string, Map<number, Set<string>>>();
-  readonly notes = new Map<string, Notes>();
-  readonly askedUnder = new Map<string, number>();
+  readonly journals = new Map<string, FakeOwnerJournal>();
+  readonly queriedEpochs = new Map<string, number>();
   /** Own messages that a claimant granted to another holder, which may not know yet. */
   readonly granted = new Map<string, Set<string>>();
   readonly promises = new Map<string, bigint>();
@@ -108,28 +108,28 @@ class Gateway {
   /** Whether it knows what the others hold; reset by a restart. */
   complete = true;
   /** Lets events from an earlier process be recognised and ignored. */
-  life = 0;
+  incarnation = 0;
 
   constructor(node: string, world: FencingWorld) {
     this.node = node;
     this.world = world;
-    [this.registry, this.ownSpool, this.takeover] = this.#begin();
+    [this.registry, this.ownSpool, this.takeover] = this.#start();
   }
 
   restart(): void {
-    this.life += 1;
+    this.incarnation += 1;
     this.view = null;
     if (this.togetherMs > 0) this.togetherMs = Number.POSITIVE_INFINITY;
-    [this.registry, this.ownSpool, this.takeover] = this.#begin();
+    [this.registry, this.ownSpool, this.takeover] = this.#start();
     this.complete = false;
-    for (const id of this.mails) this.registry.register(id, null);
+    for (const id of this.messages) this.registry.register(id, null);
   }
 
   /** Asks all the others what they hold, as reconciliation does at its start. */
   async compare(): Promise<void> {
-    const { life, node, world, state } = this;
+    const { incarnation, node, world, state } = this;
     if (state === null || this.ownSpool.isReturning) return;
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       world.nodes
         .filter((other) => other !== node)
         .map((other) =>
@@ -137,30 +137,35 @@ class Gateway {
             if (holder.takeover.findNewerClaim(node, state.epoch)) return null;
             const hasCopy = (id: string): boolean =>
               [...(holder.copies.get(node)?.values() ?? [])].some((copyIds) => copyIds.has(id));
-            holder.note(node, [...(this.granted.get(other) ?? [])].filter(hasCopy), state.epoch, other);
+            holder.recordAdopted(
+              node,
+              [...(this.granted.get(other) ?? [])].filter(hasCopy),
+              state.epoch,
+              other,
+            );
             for (const [epoch, copyIds] of holder.copies.get(node) ?? []) {
               if (epoch < state.epoch)
                 for (const id of [...copyIds])
                   if (!holder.getOwnerJournal(node).adopted.has(id)) copyIds.delete(id);
             }
-            return { other, ids: [...holder.idsHeld(node, state.epoch)] };
+            return { other, ids: [...holder.getCopyIds(node, state.epoch)] };
           }),
         ),
     );
-    if (life !== this.life) return;
-    for (const answer of answers) {
-      for (const id of answer?.ids ?? [])
-        if (this.registry.get(id)) this.registry.register(id, answer?.other ?? null);
+    if (incarnation !== this.incarnation) return;
+    for (const response of responses) {
+      for (const id of response?.ids ?? [])
+        if (this.registry.get(id)) this.registry.register(id, response?.other ?? null);
     }
-    this.complete ||= answers.every((answer) => answer !== null);
+    this.complete ||= responses.every((response) => response !== null);
   }
 
-  #begin(): [MessageRegistry, OwnSpool, Takeover] {
+  #start(): [MessageRegistry, OwnSpool, Takeover] {
     const { world, node } = this;
     const { time } = world;
     const registry = new MessageRegistry(() => time.nowNs);
-    const life = this.life;
-    this.#beginPair();
+    const incarnation = this.incarnation;
+    this.#startPair();
     const ownSpool = new OwnSpool({
       standbyCheck: world.controls.blindToStandby
         ? { openUntilNs: FOREVER_NS, blocks: () => false, isSettled: true }
@@ -179,10 +184,10 @@ class Gateway {
       graceMs: GRACE_MS,
       load: () => this.state,
       save: (state) => {
-        if (life === this.life) this.state = state;
+        if (incarnation === this.incarnation) this.state = state;
       },
       publishFence: (fence) => {
-        if (life === this.life) this.fence = fence;
+        if (incarnation === this.incarnation) this.fence = fence;
       },
       requestPromise: (to, epoch, forMs) =>
         world.call(node, to, (holder) => {
@@ -192,34 +197,36 @@ class Gateway {
           return true;
         }),
       queryAdopted: async (to, since, epoch, ids) => {
-        const answer = await world.call(node, to, (holder) => {
-          holder.askedUnder.set(node, epoch);
-          const notes = holder.getOwnerJournal(node);
+        const response = await world.call(node, to, (holder) => {
+          holder.queriedEpochs.set(node, epoch);
+          const journal = holder.getOwnerJournal(node);
           const copyIds = [...(holder.copies.get(node) ?? [])].flatMap(([at, set]) =>
             at < epoch ? [...set] : [],
           );
-          for (const id of ids) if (copyIds.includes(id)) holder.note(node, [id], epoch, to);
-          const adopted = ids.filter((id) => (notes.adopted.get(id)?.epoch ?? 0) > since);
+          for (const id of ids) if (copyIds.includes(id)) holder.recordAdopted(node, [id], epoch, to);
+          const adopted = ids.filter((id) => (journal.adopted.get(id)?.epoch ?? 0) > since);
           return {
             ids: adopted,
-            claimants: [...notes.before].flatMap(([at, before]) => (at > since + 1 ? [before] : [])),
-            granted: Map.groupBy(adopted, (id) => notes.adopted.get(id)!.to),
+            claimants: [...journal.previousClaimants].flatMap(([at, claimant]) =>
+              at > since + 1 ? [claimant] : [],
+            ),
+            granted: Map.groupBy(adopted, (id) => journal.adopted.get(id)!.to),
           };
         });
-        for (const [holder, its] of answer?.granted ?? []) {
-          this.granted.set(holder, new Set([...(this.granted.get(holder) ?? []), ...its]));
+        for (const [holder, grantedIds] of response?.granted ?? []) {
+          this.granted.set(holder, new Set([...(this.granted.get(holder) ?? []), ...grantedIds]));
         }
-        return answer;
+        return response;
       },
       queryTakenOver: async () => null,
-      listMessagesOnDisk: async () => [...this.mails],
+      listMessagesOnDisk: async () => [...this.messages],
       dropMessages: async (ids) => {
-        for (const id of ids) this.mails.delete(id);
+        for (const id of ids) this.messages.delete(id);
       },
       takeOver: (of) => this.takeover.takeOver(of),
       retainMessages: async (of, ids) => {
-        const stand = this.takeover.getSpoolState(of);
-        if (stand?.owner === node) this.note(of, ids, stand.epoch, node);
+        const spoolState = this.takeover.getSpoolState(of);
+        if (spoolState?.owner === node) this.recordAdopted(of, ids, spoolState.epoch, node);
         for (const id of ids) world.keep(node, id);
       },
       onPossibleDuplicates: () => {},
@@ -228,7 +235,7 @@ class Gateway {
       },
       isCopyingDisabled: () => false,
       onEpochChanged: () => {},
-      log: silent,
+      log: silentLog,
     });
     const takeover = new Takeover({
       cluster: { claimSpool: (of, epoch) => world.claimSpool(node, of, epoch) },
@@ -240,50 +247,50 @@ class Gateway {
         grant: () => {},
         canClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
       },
-      adopt: async (owner, epoch, stand) => {
-        const notes = this.getOwnerJournal(owner);
-        const copyIds = this.idsHeld(owner, epoch);
-        const own = [...copyIds].filter((id) => notes.adopted.get(id)?.to === node);
-        const open = [...copyIds].filter((id) => !notes.adopted.has(id));
-        if (stand.owner === node) own.push(...open);
-        else if (stand.owner !== owner && open.length > 0) {
-          const grant = await world.call(node, stand.owner, (claimant) =>
-            claimant.grant(owner, stand.epoch, node, open),
+      adopt: async (owner, epoch, spoolState) => {
+        const journal = this.getOwnerJournal(owner);
+        const copyIds = this.getCopyIds(owner, epoch);
+        const own = [...copyIds].filter((id) => journal.adopted.get(id)?.to === node);
+        const unassigned = [...copyIds].filter((id) => !journal.adopted.has(id));
+        if (spoolState.owner === node) own.push(...unassigned);
+        else if (spoolState.owner !== owner && unassigned.length > 0) {
+          const grant = await world.call(node, spoolState.owner, (claimant) =>
+            claimant.grant(owner, spoolState.epoch, node, unassigned),
           );
-          if (life !== this.life) return;
+          if (incarnation !== this.incarnation) return;
           for (const id of grant?.taken ?? []) copyIds.delete(id);
           own.push(...(grant?.granted ?? []));
         }
         for (const id of own.filter((candidate) => copyIds.delete(candidate))) {
-          this.note(owner, [id], stand.epoch, node);
+          this.recordAdopted(owner, [id], spoolState.epoch, node);
           world.adopt(this, id);
         }
       },
-      recordPreviousClaimant: async (owner, epoch, before) =>
-        void this.getOwnerJournal(owner).before.set(epoch, before),
-      log: silent,
+      recordPreviousClaimant: async (owner, epoch, claimant) =>
+        void this.getOwnerJournal(owner).previousClaimants.set(epoch, claimant),
+      log: silentLog,
     });
     return [registry, ownSpool, takeover];
   }
 
-  /** Mirrors the wiring in holder-side.ts and owner-side.ts, and the notes in owner-journal.ts. */
-  #beginPair(): void {
-    const { world, node, life } = this;
+  /** Mirrors the wiring in holder-side.ts and owner-side.ts, and the records in owner-journal.ts. */
+  #startPair(): void {
+    const { world, node, incarnation } = this;
     const { time } = world;
-    const shared = {
-      view: () => (life === this.life ? this.view : null),
+    const commonPorts = {
+      view: () => (incarnation === this.incarnation ? this.view : null),
       nowNs: () => time.nowNs,
       getMessageStates: async (ids: readonly string[]) =>
-        ids.map((id) => (this.mails.has(id) ? ('unknown' as const) : ('finished' as const))),
-      log: silent,
+        ids.map((id) => (this.messages.has(id) ? ('unknown' as const) : ('finished' as const))),
+      log: silentLog,
     };
     const removeCopy = (owner: string, id: string): boolean =>
       [...(this.copies.get(owner)?.values() ?? [])].filter((copyIds) => copyIds.delete(id)).length > 0;
     this.standby = new StandbyTakeover({
-      ...shared,
+      ...commonPorts,
       takeoverAfterMs: () => TAKEOVER_MS,
       nowMs: () => time.nowMs,
-      getOwnerJournal: (owner) => this.#unclaimedNotesOf(owner),
+      getOwnerJournal: (owner) => this.#getUnclaimedNotes(owner),
       listCopyIds: (owner) =>
         [...(this.copies.get(owner)?.values() ?? [])].flatMap((copyIds) => [...copyIds]),
       canClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
@@ -300,12 +307,12 @@ class Gateway {
       newRoundId: () => String(world.random.next(2 ** 30)),
     });
     this.check = new StandbyCheck({
-      ...shared,
+      ...commonPorts,
       waitMs: () => GRACE_MS,
       epoch: () => this.ownSpool.epochForNewIds(),
       request: async (to, request) => {
         const response = await world.call(node, to, (holder) => holder.standby.respond(node, request));
-        return life === this.life ? response : null;
+        return incarnation === this.incarnation ? response : null;
       },
       canDecide: () =>
         !world.controls.blindToStandby && this.ownSpool.epoch() !== null && !this.ownSpool.isReturning,
@@ -321,46 +328,46 @@ class Gateway {
     });
   }
 
-  #unclaimedNotesOf(owner: string): UnclaimedNotes {
-    const notes = this.getOwnerJournal(owner);
+  #getUnclaimedNotes(owner: string): UnclaimedNotes {
+    const journal = this.getOwnerJournal(owner);
     return {
-      unclaimed: notes.unclaimed,
-      ownerSupportsUnclaimed: notes.ownerSupportsUnclaimed,
+      unclaimed: journal.unclaimed,
+      ownerSupportsUnclaimed: journal.ownerSupportsUnclaimed,
       getProgress: () => null,
       forgetProgress: () => {},
       recordOwnerSupport: async () => {
-        notes.ownerSupportsUnclaimed = true;
+        journal.ownerSupportsUnclaimed = true;
       },
       recordUnclaimed: async (ids, to) => {
-        for (const id of ids.filter((candidate) => !notes.adopted.has(candidate))) {
-          notes.adopted.set(id, { epoch: 0, to });
-          notes.unclaimed.add(id);
+        for (const id of ids.filter((candidate) => !journal.adopted.has(candidate))) {
+          journal.adopted.set(id, { epoch: 0, to });
+          journal.unclaimed.add(id);
           this.world.unclaimedCount += 1;
         }
       },
       recordKept: async (ids, epoch, to) => {
-        for (const id of ids) notes.adopted.set(id, { epoch, to });
-        for (const id of ids) notes.unclaimed.delete(id);
+        for (const id of ids) journal.adopted.set(id, { epoch, to });
+        for (const id of ids) journal.unclaimed.delete(id);
       },
       recordReturned: async (id) => {
-        notes.adopted.delete(id);
-        notes.unclaimed.delete(id);
+        journal.adopted.delete(id);
+        journal.unclaimed.delete(id);
       },
     };
   }
 
-  getOwnerJournal(owner: string): Notes {
-    const notes = this.notes.get(owner) ?? {
+  getOwnerJournal(owner: string): FakeOwnerJournal {
+    const journal = this.journals.get(owner) ?? {
       adopted: new Map(),
-      before: new Map(),
+      previousClaimants: new Map(),
       unclaimed: new Set(),
       ownerSupportsUnclaimed: false,
     };
-    this.notes.set(owner, notes);
-    return notes;
+    this.journals.set(owner, journal);
+    return journal;
   }
 
-  note(owner: string, ids: readonly string[], epoch: number, to: string): void {
+  recordAdopted(owner: string, ids: readonly string[], epoch: number, to: string): void {
     const { adopted } = this.getOwnerJournal(owner);
     for (const id of ids) if (!adopted.has(id)) adopted.set(id, { epoch, to });
   }
@@ -372,17 +379,21 @@ class Gateway {
     holder: string,
     ids: readonly string[],
   ): { granted: string[]; taken: string[] } | null {
-    const stand = this.takeover.getSpoolState(of);
-    if (stand?.owner !== this.node || stand.epoch !== epoch || (this.askedUnder.get(of) ?? 0) > epoch)
+    const spoolState = this.takeover.getSpoolState(of);
+    if (
+      spoolState?.owner !== this.node ||
+      spoolState.epoch !== epoch ||
+      (this.queriedEpochs.get(of) ?? 0) > epoch
+    )
       return null;
     const { adopted } = this.getOwnerJournal(of);
     const copyIds = new Set([...(this.copies.get(of)?.values() ?? [])].flatMap((set) => [...set]));
     const granted = ids.filter((id) => !copyIds.has(id) && (adopted.get(id)?.to ?? holder) === holder);
-    this.note(of, granted, epoch, holder);
+    this.recordAdopted(of, granted, epoch, holder);
     return { granted, taken: ids.filter((id) => !granted.includes(id)) };
   }
 
-  idsHeld(owner: string, epoch: number): Set<string> {
+  getCopyIds(owner: string, epoch: number): Set<string> {
     const epochs = this.copies.get(owner) ?? new Map<number, Set<string>>();
     this.copies.set(owner, epochs);
     const ids = epochs.get(epoch) ?? new Set<string>();
@@ -395,9 +406,9 @@ export class FencingWorld {
   readonly time = new VirtualTime();
   readonly random: Random;
   readonly nodes: readonly string[];
-  readonly engine: FakeEtcd;
+  readonly etcd: FakeEtcd;
   readonly gateways = new Map<string, Gateway>();
-  readonly mails = new Map<string, Mail>();
+  readonly messages = new Map<string, SimulatedMessage>();
   readonly violations: string[] = [];
   readonly cut = new Set<string>();
   promised = 0;
@@ -411,12 +422,12 @@ export class FencingWorld {
     this.random = seededRandom(seed);
     this.controls = controls;
     this.nodes = controls.pair ? ['a', 'b'] : ['a', 'b', 'c'];
-    this.engine = new FakeEtcd(this.time, this.nodes);
+    this.etcd = new FakeEtcd(this.time, this.nodes);
     for (const node of this.nodes) this.gateways.set(node, new Gateway(node, this));
-    for (const gateway of this.gateways.values()) this.#live(gateway);
+    for (const gateway of this.gateways.values()) this.#scheduleActivity(gateway);
   }
 
-  #live(gateway: Gateway): void {
+  #scheduleActivity(gateway: Gateway): void {
     const { node } = gateway;
     const repeatEvery = (ms: number, run: () => void): void => {
       const runAndReschedule = (): void => {
@@ -425,9 +436,9 @@ export class FencingWorld {
       };
       this.time.after(this.random.next(ms), node, runAndReschedule);
     };
-    this.time.after(0, node, () => this.#keepLease(gateway));
-    repeatEvery(RENEW_MS * 0.9, () => void this.#keepLease(gateway));
-    repeatEvery(300, () => this.#push(gateway));
+    this.time.after(0, node, () => this.#renewLease(gateway));
+    repeatEvery(RENEW_MS * 0.9, () => void this.#renewLease(gateway));
+    repeatEvery(300, () => this.#pushView(gateway));
     repeatEvery(250, () => {
       if (this.controls.pair) this.#tickPair(gateway);
       void gateway.ownSpool.tick();
@@ -450,7 +461,7 @@ export class FencingWorld {
   }
 
   linked(a: string, b: string): boolean {
-    if (this.controls.pair && b === 'engine') return !this.time.isPaused('a') && this.linked(a, 'a');
+    if (this.controls.pair && b === 'etcd') return !this.time.isPaused('a') && this.linked(a, 'a');
     return !this.cut.has([a, b].sort().join(' '));
   }
 
@@ -459,27 +470,27 @@ export class FencingWorld {
   }
 
   /** Mirrors the ledger: a lease counts from before its request, and a new lease is reported with the spool's current owner. */
-  async #keepLease(gateway: Gateway): Promise<void> {
+  async #renewLease(gateway: Gateway): Promise<void> {
     const { node } = gateway;
-    if (!this.linked(node, 'engine')) return;
+    if (!this.linked(node, 'etcd')) return;
     const requestedNs = this.time.nowNs;
     await this.time.sleep(this.#delay(), null);
-    if (!this.linked(node, 'engine')) return;
-    this.engine.leaseEndMs.set(node, this.time.nowMs + TTL_MS);
+    if (!this.linked(node, 'etcd')) return;
+    this.etcd.leaseEndMs.set(node, this.time.nowMs + TTL_MS);
     const view = this.#view(node, requestedNs + BigInt(TTL_MS) * 1_000_000n);
     await this.time.sleep(this.#delay(), node);
-    this.#show(gateway, view);
+    this.#applyView(gateway, view);
   }
 
-  #push(gateway: Gateway): void {
-    if (!this.linked(gateway.node, 'engine')) {
-      if (gateway.view?.quorum) this.#show(gateway, { ...gateway.view, quorum: false });
+  #pushView(gateway: Gateway): void {
+    if (!this.linked(gateway.node, 'etcd')) {
+      if (gateway.view?.quorum) this.#applyView(gateway, { ...gateway.view, quorum: false });
       return;
     }
-    this.#show(gateway, this.#view(gateway.node, gateway.view?.leaseUntilNs ?? 0n));
+    this.#applyView(gateway, this.#view(gateway.node, gateway.view?.leaseUntilNs ?? 0n));
   }
 
-  #show(gateway: Gateway, view: ClusterView): void {
+  #applyView(gateway: Gateway, view: ClusterView): void {
     const before = gateway.view?.leaseUntilNs ?? 0n;
     const leaseUntilNs = (view.leaseUntilNs ?? 0n) > before ? view.leaseUntilNs : before;
     gateway.view = { ...view, leaseUntilNs };
@@ -488,7 +499,7 @@ export class FencingWorld {
 
   #view(self: string, leaseUntilNs: bigint): ClusterView {
     const members = this.nodes.map((node): ClusterMember => {
-      const spool = this.engine.spools.get(node)!;
+      const spool = this.etcd.spools.get(node)!;
       const hidden = this.controls.blindToClaims && node === self;
       return {
         node,
@@ -496,7 +507,7 @@ export class FencingWorld {
         role: this.controls.pair && node === 'b' ? 'standby' : 'voter',
         site: '',
         peerAddress: '',
-        alive: this.engine.isAlive(node),
+        alive: this.etcd.isAlive(node),
         spoolEpoch: hidden ? 1 : spool.epoch,
         spoolOwner: hidden ? self : spool.owner,
         ackedPosition: null,
@@ -505,7 +516,7 @@ export class FencingWorld {
         maxLogFormat: 1,
       };
     });
-    const { epoch } = this.engine.spools.get(self)!;
+    const { epoch } = this.etcd.spools.get(self)!;
     const quorum = true;
     return {
       mode: 'voter',
@@ -528,42 +539,42 @@ export class FencingWorld {
     epoch: number,
   ): Promise<{ claimed: boolean; epoch: number; owner: string }> {
     await this.time.sleep(this.#delay(), by);
-    if (!this.linked(by, 'engine')) throw new Error('no-quorum');
-    const spool = this.engine.spools.get(of)!;
+    if (!this.linked(by, 'etcd')) throw new Error('no-quorum');
+    const spool = this.etcd.spools.get(of)!;
     const claimed =
-      (spool.epoch === epoch && !this.engine.isAlive(of)) || this.controls.claimsWithoutCompare === true;
-    if (claimed) this.engine.spools.set(of, { epoch: spool.epoch + 1, owner: by });
-    const stands = { claimed, ...this.engine.spools.get(of)! };
+      (spool.epoch === epoch && !this.etcd.isAlive(of)) || this.controls.claimsWithoutCompare === true;
+    if (claimed) this.etcd.spools.set(of, { epoch: spool.epoch + 1, owner: by });
+    const result = { claimed, ...this.etcd.spools.get(of)! };
     await this.time.sleep(this.#delay(), by);
-    return stands;
+    return result;
   }
 
   async renewSpool(node: string, epoch: number): Promise<{ renewed: boolean; epoch: number; owner: string }> {
     await this.time.sleep(this.#delay(), node);
-    if (!this.linked(node, 'engine')) throw new Error('no-quorum');
-    const renewed = this.engine.spools.get(node)!.epoch === epoch;
-    if (renewed) this.engine.spools.set(node, { epoch: epoch + 1, owner: node });
-    const stands = { renewed, ...this.engine.spools.get(node)! };
+    if (!this.linked(node, 'etcd')) throw new Error('no-quorum');
+    const renewed = this.etcd.spools.get(node)!.epoch === epoch;
+    if (renewed) this.etcd.spools.set(node, { epoch: epoch + 1, owner: node });
+    const result = { renewed, ...this.etcd.spools.get(node)! };
     await this.time.sleep(this.#delay(), node);
-    return stands;
+    return result;
   }
 
   /** A call from one gateway to another; null if it times out. */
-  call<T>(from: string, to: string, answer: (other: Gateway) => T): Promise<T | null> {
+  call<T>(from: string, to: string, handle: (other: Gateway) => T): Promise<T | null> {
     return new Promise((resolve) => {
-      this.time.after(ANSWER_MS, from, () => resolve(null));
+      this.time.after(RESPONSE_TIMEOUT_MS, from, () => resolve(null));
       this.time.after(this.#delay(), to, () => {
         if (!this.linked(from, to)) return;
-        const given = answer(this.gateways.get(to)!);
+        const response = handle(this.gateways.get(to)!);
         this.time.after(this.#delay(), from, () => {
-          if (this.linked(from, to)) resolve(given);
+          if (this.linked(from, to)) resolve(response);
         });
       });
     });
   }
 
   async #accept(gateway: Gateway): Promise<void> {
-    const { node, life } = gateway;
+    const { node, incarnation } = gateway;
     const epoch = gateway.ownSpool.epoch();
     const holders = this.nodes.filter(
       (other) =>
@@ -574,64 +585,75 @@ export class FencingWorld {
     const holder = holders[this.random.next(Math.max(1, holders.length))];
     if (!this.isFaulty || epoch === null || holder === undefined) return;
     const id = `${node}.${gateway.ownSpool.epochForNewIds()}.${String(this.#serial++).padStart(6, '0')}`;
-    const answer = await this.call(node, holder, (other) => {
+    const response = await this.call(node, holder, (other) => {
       const refused = other.takeover.findNewerClaim(node, epoch);
-      if (!refused) other.idsHeld(node, epoch).add(id);
+      if (!refused) other.getCopyIds(node, epoch).add(id);
       return { refused };
     });
-    if (life !== gateway.life) return;
-    if (answer?.refused) gateway.ownSpool.onDeposed(answer.refused.epoch, answer.refused.owner);
-    const isOver = gateway.ownSpool.epoch() !== epoch;
-    if (answer === null || answer.refused || isOver || !gateway.ownSpool.canHold(holder)) {
+    if (incarnation !== gateway.incarnation) return;
+    if (response?.refused) gateway.ownSpool.onDeposed(response.refused.epoch, response.refused.owner);
+    const hasEpochChanged = gateway.ownSpool.epoch() !== epoch;
+    if (response === null || response.refused || hasEpochChanged || !gateway.ownSpool.canHold(holder)) {
       // 451: the sender retries. A copy that was made anyway carries no guarantee.
       this.gateways.get(holder)!.copies.get(node)?.get(epoch)?.delete(id);
       return;
     }
-    gateway.mails.add(id);
+    gateway.messages.add(id);
     gateway.registry.register(id, holder);
     // If it was taken over between the copy and our reply, it belongs to the adopter from the start.
-    const rightful = this.mails.get(id)?.rightful ?? node;
-    this.mails.set(id, { id, rightful, delivered: this.mails.get(id)?.delivered ?? 0, accepted: true });
+    const rightfulOwner = this.messages.get(id)?.rightfulOwner ?? node;
+    this.messages.set(id, {
+      id,
+      rightfulOwner,
+      delivered: this.messages.get(id)?.delivered ?? 0,
+      accepted: true,
+    });
   }
 
   adopt(gateway: Gateway, id: string): void {
-    gateway.mails.add(id);
+    gateway.messages.add(id);
     gateway.registry.register(id, null);
-    const mail = this.mails.get(id) ?? { id, rightful: gateway.node, delivered: 0, accepted: false };
-    mail.rightful = gateway.node;
-    this.mails.set(id, mail);
+    const message = this.messages.get(id) ?? {
+      id,
+      rightfulOwner: gateway.node,
+      delivered: 0,
+      accepted: false,
+    };
+    message.rightfulOwner = gateway.node;
+    this.messages.set(id, message);
     this.adoptedCount += 1;
   }
 
   /** The gateway that took it over is gone, and a duplicate is better than a delay. */
   keep(node: string, id: string): void {
-    const mail = this.mails.get(id);
-    if (mail) mail.rightful = node;
+    const message = this.messages.get(id);
+    if (message) message.rightfulOwner = node;
   }
 
-  /** Mirrors `send`: checks the fence file, or asks. */
+  /** Mirrors `send`: checks the fence file, or requests a verdict. */
   #deliver(gateway: Gateway): void {
-    const ids = [...gateway.mails];
+    const ids = [...gateway.messages];
     const id = ids[this.random.next(Math.max(1, ids.length))];
     const isDeferred = this.controls.pair && this.isFaulty && id?.endsWith('0');
     if (id === undefined || isDeferred) return;
     const { fence } = gateway;
-    const asks = fence.askUnless !== '' && !id.startsWith(fence.askUnless);
-    const verdict = !asks && this.time.nowNs < fence.openUntilNs ? 'proceed' : gateway.ownSpool.verdict(id);
-    if (verdict === 'drop') gateway.mails.delete(id);
+    const needsVerdict = fence.askUnless !== '' && !id.startsWith(fence.askUnless);
+    const verdict =
+      !needsVerdict && this.time.nowNs < fence.openUntilNs ? 'proceed' : gateway.ownSpool.verdict(id);
+    if (verdict === 'drop') gateway.messages.delete(id);
     if (verdict !== 'proceed') return;
-    const mail = this.mails.get(id);
-    if (!mail) return;
+    const message = this.messages.get(id);
+    if (!message) return;
     const isExcused = this.controls.pair && (this.#isApart(gateway) || gateway.togetherMs < NOTICE_MS);
-    if (mail.rightful !== gateway.node && !isExcused) {
+    if (message.rightfulOwner !== gateway.node && !isExcused) {
       this.violations.push(
-        `${Math.round(this.time.nowMs)} ms: ${gateway.node} delivers ${id}, which ${mail.rightful} has adopted`,
+        `${Math.round(this.time.nowMs)} ms: ${gateway.node} delivers ${id}, which ${message.rightfulOwner} has adopted`,
       );
     }
-    mail.delivered += 1;
+    message.delivered += 1;
     const holder = gateway.registry.get(id)?.holder;
     const epoch = gateway.ownSpool.epoch();
-    gateway.mails.delete(id);
+    gateway.messages.delete(id);
     gateway.registry.forget(id);
     if (!holder || epoch === null) return;
     void this.call(gateway.node, holder, (other) => {
@@ -642,32 +664,32 @@ export class FencingWorld {
   }
 
   /** Injects faults for a while, then runs without faults until everything is delivered. */
-  async run(faultsMs: number, peaceMs: number): Promise<Outcome> {
+  async run(faultsMs: number, recoveryMs: number): Promise<Outcome> {
     const { nodes } = this;
-    const ends = this.controls.pair ? nodes : ['engine', ...nodes];
+    const ends = this.controls.pair ? nodes : ['etcd', ...nodes];
     while (this.time.nowMs < faultsMs) {
       await this.time.runUntil(this.time.nowMs + 500 + this.random.next(this.controls.pair ? 30_000 : 8000));
       const node = nodes[this.random.next(nodes.length)]!;
       const other = ends[this.random.next(ends.length)]!;
       const link = [node, other].sort().join(' ');
-      const dice = this.random.next(10);
-      if (dice < 4 && node !== other) this.cut.add(link);
-      else if (dice < 6) this.cut.clear();
-      else if (dice < 8) this.time.pause(node);
-      else if (dice < 9) for (const gateway of nodes) this.time.resume(gateway);
+      const roll = this.random.next(10);
+      if (roll < 4 && node !== other) this.cut.add(link);
+      else if (roll < 6) this.cut.clear();
+      else if (roll < 8) this.time.pause(node);
+      else if (roll < 9) for (const gateway of nodes) this.time.resume(gateway);
       else this.gateways.get(node)!.restart();
     }
     this.isFaulty = false;
     this.cut.clear();
     for (const node of nodes) this.time.resume(node);
-    await this.time.runUntil(faultsMs + peaceMs);
-    const mails = [...this.mails.values()];
+    await this.time.runUntil(faultsMs + recoveryMs);
+    const messages = [...this.messages.values()];
     return {
       violations: this.violations,
-      lost: mails.filter(({ accepted, delivered }) => accepted && delivered === 0).map(({ id }) => id),
-      accepted: mails.filter(({ accepted }) => accepted).length,
+      lost: messages.filter(({ accepted, delivered }) => accepted && delivered === 0).map(({ id }) => id),
+      accepted: messages.filter(({ accepted }) => accepted).length,
       adopted: this.adoptedCount,
-      doubled: mails.filter(({ delivered }) => delivered > 1).length,
+      doubled: messages.filter(({ delivered }) => delivered > 1).length,
       promises: this.promised,
       unclaimed: this.unclaimedCount,
     };

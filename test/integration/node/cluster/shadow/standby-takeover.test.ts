@@ -61,7 +61,7 @@ const waitUntilOwnedBy = (world: WaitingWorld, node: string, ids: readonly strin
     `not on ${node}`,
   );
 
-/** Ends a deferred recipient, as a delivery or an operator's deletion does. */
+/** Dequeues a deferred recipient, as a delivery or an operator's deletion does. */
 async function finishRecipient(
   world: WaitingWorld,
   node: string,
@@ -156,17 +156,17 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const untouched = await world.accept('a', DEFERRED);
     const deleted = await world.accept('a', QUARANTINED);
     const partlyDelivered = await world.accept('a', DEFERRED, DEFERRED_TOO);
-    const stopped = await world.accept('a', DEFERRED);
+    const onHold = await world.accept('a', DEFERRED);
     const deletedOnBoth = await world.accept('a', DEFERRED);
     const acceptedByStandby = await world.accept('b', QUARANTINED, DEFERRED);
     cutLink(world);
-    await waitUntilOwnedBy(world, 'b', [untouched, deleted, partlyDelivered, stopped, deletedOnBoth]);
+    await waitUntilOwnedBy(world, 'b', [untouched, deleted, partlyDelivered, onHold, deletedOnBoth]);
     await waitUntilOwnedBy(world, 'a', [acceptedByStandby]);
     const { layout } = world.cluster.at('a');
     deleteQuarantineEntry(layout, buildQuarantineId(deleted, [QUARANTINED]));
     submitQueueCommand(
       layout,
-      { command: 'hold', queueId: buildQueueId(stopped, 0, [DEFERRED]), by: 'test' },
+      { command: 'hold', queueId: buildQueueId(onHold, 0, [DEFERRED]), by: 'test' },
       Date.now(),
     );
     await finishRecipient(world, 'a', partlyDelivered, 0, DEFERRED);
@@ -181,7 +181,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     healLink(world);
     await world.check('heal');
     assert.equal(world.ownerOf(untouched).node, 'b');
-    for (const id of [partlyDelivered, stopped, acceptedByStandby]) assert.equal(world.ownerOf(id).node, 'a');
+    for (const id of [partlyDelivered, onHold, acceptedByStandby]) assert.equal(world.ownerOf(id).node, 'a');
     assert.deepEqual(listQuarantineEntries(world.cluster.at('b').layout), []);
     await world.until(
       () => world.cluster.at('a').shadow.counts().possibleDoubles === 0,

@@ -118,11 +118,11 @@ describe('waiting messages', { concurrency: true }, () => {
     );
   });
 
-  it('stay on hold in a takeover when an operator has stopped them, but not when a drain has', async (t) => {
+  it('stay on hold in a takeover when an operator has put them on hold, but not when a drain has', async (t) => {
     const world = await createWorld(t, 'a', 'b');
-    const stopped = await world.accept('a', DEFERRED);
+    const onHold = await world.accept('a', DEFERRED);
     const other = await world.accept('a', DEFERRED);
-    const queueId = buildQueueId(stopped, 0, [DEFERRED]);
+    const queueId = buildQueueId(onHold, 0, [DEFERRED]);
     submitQueueCommand(world.cluster.at('a').layout, { command: 'hold', queueId, by: 'cli' }, Date.now());
     const progressFile = join(world.cluster.at('b').layout.shadow, 'a', 'progress.jsonl');
     await world.until(
@@ -133,8 +133,8 @@ describe('waiting messages', { concurrency: true }, () => {
       listQueue(world.ownerOf(id).layout).deferred.find(({ spoolId }) => spoolId === id)?.held;
     for (const step of [() => world.fail('a'), () => world.drain('b')]) {
       await step();
-      await world.until(() => [stopped, other].every((id) => isOnHold(id) !== undefined), 'not queued');
-      assert.equal(isOnHold(stopped), true);
+      await world.until(() => [onHold, other].every((id) => isOnHold(id) !== undefined), 'not queued');
+      assert.equal(isOnHold(onHold), true);
       assert.equal(isOnHold(other), false);
     }
   });

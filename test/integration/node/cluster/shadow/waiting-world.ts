@@ -11,7 +11,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster, type FakeGateway } from './fake-cluster.ts';
 import { fakePipeline } from './fake-pipeline.ts';
 
-const WITHIN_MS = 90_000; // A gateway that was busy for a moment has asked for a promise, which delays a takeover.
+const TIMEOUT_MS = 90_000; // A gateway that was briefly busy has requested a promise, which delays a takeover.
 
 export class WaitingWorld {
   readonly cluster: FakeCluster;
@@ -42,10 +42,10 @@ export class WaitingWorld {
     world.cluster.voter = 'a';
     prepare(world.cluster);
     for (const node of ['b', 'a']) await world.start(node);
-    const notes = join(world.cluster.at('b').layout.shadow, 'a', 'adopted.jsonl');
+    const journalFile = join(world.cluster.at('b').layout.shadow, 'a', 'adopted.jsonl');
     await world.until(
-      () => world.cluster.earlierReleases.has('a') || existsSync(notes),
-      'the voter has not created its adoption notes',
+      () => world.cluster.earlierReleases.has('a') || existsSync(journalFile),
+      'the voter has not created its adoption journal',
     );
     return world;
   }
@@ -61,13 +61,18 @@ export class WaitingWorld {
   }
 
   until(condition: () => boolean | Promise<boolean>, failure: string): Promise<void> {
-    return until(condition, WITHIN_MS, () => `${failure} after: ${this.steps.join(', ')}`);
+    return until(condition, TIMEOUT_MS, () => `${failure} after: ${this.steps.join(', ')}`);
   }
 
   async check(step: string): Promise<void> {
     this.steps.push(step);
     await this.until(() => this.running.every(({ shadow }) => !shadow.counts().returning), 'still returning');
-    await untilTwoCopies(this.running, [...this.waiting], WITHIN_MS, () => `after: ${this.steps.join(', ')}`);
+    await untilTwoCopies(
+      this.running,
+      [...this.waiting],
+      TIMEOUT_MS,
+      () => `after: ${this.steps.join(', ')}`,
+    );
     await this.until(
       () => this.running.length < 2 || this.running.every(({ shadow }) => shadow.counts().unmirrored === 0),
       'copies not counted',
@@ -79,9 +84,9 @@ export class WaitingWorld {
     const id = newSpoolId(node, this.cluster.spoolOf(node).epoch, Date.now());
     await this.cluster.at(node).accept(id, Buffer.from(recipients.join(',')));
     this.waiting.add(id);
-    const atOnce = recipients.filter((address) => !/^(held|later)/.test(address));
+    const immediateRecipients = recipients.filter((address) => !/^(held|later)/.test(address));
     await this.until(
-      () => atOnce.every((address) => this.delivered.includes(`${id} ${address}`)),
+      () => immediateRecipients.every((address) => this.delivered.includes(`${id} ${address}`)),
       'not delivered',
     );
     await this.check(`accept on ${node}`);

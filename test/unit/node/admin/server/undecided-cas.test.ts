@@ -11,14 +11,14 @@ import { makeCertificate, NOW } from '#test/support/node/formats/crypto/x509/bui
 
 const { certificate } = makeCertificate({ name: 'Their CA' });
 
-const observedCa = (address: string, change: Partial<SeenCa>): SeenCa => ({
+const observedCa = (address: string, overrides: Partial<SeenCa>): SeenCa => ({
   sha256: certificate.sha256,
   der: toBase64Url(certificate.der),
   addresses: [address],
   mails: 1,
   firstAtMs: NOW,
   lastAtMs: NOW,
-  ...change,
+  ...overrides,
 });
 
 const gateway = (node: string, authorities: SeenCa[] | null): GatewayResponse => ({

@@ -60,13 +60,13 @@ const eventKinds = (): Promise<string[]> => cluster.kinds(CLUSTER_STREAM);
 describe('a gateway that is asked to leave', () => {
   it("removes itself once, with the operator's reason, when it has no messages left", async () => {
     const departure = await beginDeparture('out');
-    const gateway = createJob();
+    const job = createJob();
     drainState = { ...DRAINED, left: 2, queued: 2 };
-    await gateway.poll(departure);
+    await job.poll(departure);
     assert.deepEqual(await eventKinds(), ['DepartureBegun']);
     drainState = DRAINED;
-    await gateway.poll(departure);
-    await gateway.poll(departure); // It has not seen its own event yet.
+    await job.poll(departure);
+    await job.poll(departure); // It has not seen its own event yet.
     assert.deepEqual(await eventKinds(), ['DepartureBegun', 'GatewayRemoved']);
     assert.equal((await cluster.ledger.readStream(CLUSTER_STREAM)).at(-1)?.reason, REASON);
   });
@@ -83,29 +83,29 @@ describe('a gateway that is asked to leave', () => {
 
   it('gives up after a minute without progress, and reports why', async () => {
     const departure = await beginDeparture('out');
-    const gateway = createJob();
+    const job = createJob();
     for (const left of [3, 2, 1]) {
       drainState = { ...DRAINED, left, held: left, waitsFor: 'no other gateway can accept 1 messages' };
-      await gateway.poll(departure);
+      await job.poll(departure);
       nowMs += MINUTE_MS;
     }
     assert.deepEqual(await eventKinds(), ['DepartureBegun']);
     nowMs += 1;
-    await gateway.poll(departure);
+    await job.poll(departure);
     assert.deepEqual(await eventKinds(), ['DepartureBegun', 'DepartureGivenUp']);
     const { departure: aborted } = await cluster.change({ type: 'CancelDeparture', node: 'a', at: 3 });
     assert.match(aborted!.givenUp, /^1 messages are left .*no other gateway can accept 1 messages/);
     drainState = DRAINED;
-    await gateway.poll(aborted);
+    await job.poll(aborted);
     assert.equal((await eventKinds()).length, 2);
   });
 
   it('continues while its message count grows through a takeover from a dead gateway', async () => {
     const departure = await beginDeparture('out');
-    const gateway = createJob();
+    const job = createJob();
     for (const left of [5, 4000, 3000, 2000, 1000]) {
       drainState = { ...DRAINED, left, queued: left };
-      await gateway.poll(departure);
+      await job.poll(departure);
       nowMs += MINUTE_MS;
     }
     assert.deepEqual(await eventKinds(), ['DepartureBegun']);
@@ -113,35 +113,35 @@ describe('a gateway that is asked to leave', () => {
 
   it('waits for as long as the others are copying its history', async () => {
     const departure = await beginDeparture('out');
-    const gateway = createJob();
+    const job = createJob();
     for (const progress of [1, 2, 3]) {
       history = { isDone: false, progress };
-      await gateway.poll(departure);
+      await job.poll(departure);
       nowMs += 2 * MINUTE_MS;
     }
     assert.deepEqual(await eventKinds(), ['DepartureBegun']);
     history = { isDone: true, progress: 3 };
-    await gateway.poll(departure);
+    await job.poll(departure);
     assert.deepEqual(await eventKinds(), ['DepartureBegun', 'GatewayRemoved']);
   });
 
   it('gives up if it cannot confirm that the others have its history', async () => {
     const departure = await beginDeparture('out');
-    const gateway = createJob();
+    const job = createJob();
     history = null;
-    await gateway.poll(departure);
+    await job.poll(departure);
     nowMs += MINUTE_MS + 1;
-    await gateway.poll(departure);
+    await job.poll(departure);
     assert.deepEqual(await eventKinds(), ['DepartureBegun', 'DepartureGivenUp']);
   });
 
   it('stays a member, without messages, if it was only drained', async () => {
     const departure = await beginDeparture('empty');
-    const gateway = createJob();
-    await gateway.poll(departure);
+    const job = createJob();
+    await job.poll(departure);
     nowMs += 10 * MINUTE_MS;
     drainState = { ...DRAINED, left: 1, held: 1 }; // Messages taken over from a dead gateway.
-    await gateway.poll(departure);
+    await job.poll(departure);
     assert.deepEqual(await eventKinds(), ['DepartureBegun']);
   });
 });

@@ -82,7 +82,7 @@ describe('words', () => {
     const word = fc.stringMatching(/^[ab]{1,3}( [ab]{1,2})?$/);
     const entry = fc
       .tuple(fc.constantFrom('', '*'), word, fc.constantFrom('', '*'))
-      .map((all) => all.join(''));
+      .map((parts) => parts.join(''));
     const property = fc.property(
       fc.uniqueArray(entry, { minLength: 1 }),
       fc.array(word, { maxLength: 5 }),

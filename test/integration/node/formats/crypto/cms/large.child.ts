@@ -34,15 +34,15 @@ const content: Content = {
   },
 };
 
-let peak = 0;
-function watch(): void {
-  peak = Math.max(peak, process.memoryUsage().rss);
+let peakBytes = 0;
+function sampleMemory(): void {
+  peakBytes = Math.max(peakBytes, process.memoryUsage().rss);
 }
 
 function* watchMemory(pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
   let count = 0;
   for (const piece of pieces) {
-    if (count++ % 16 === 0) watch();
+    if (count++ % 16 === 0) sampleMemory();
     trackGarbage(PIECE_BYTES); // As reading and writing sealed files does in the gateway.
     yield piece;
   }
@@ -60,47 +60,51 @@ const recipients = [{ certificate, transport: 'rsa-pkcs1', identifierType: 'issu
 
 async function run(): Promise<void> {
   const detached = await signDetached(watchMemory(content.chunks()), request);
-  const verified = readSigned({ cms: [detached], detached: watchMemory(content.chunks()) });
+  const detachedReport = readSigned({ cms: [detached], detached: watchMemory(content.chunks()) });
   const signed = await signOpaque(content, request);
   const enveloped = createEnvelope(signed, { recipients, algorithm: cipher as 'aes-256-cbc' });
   const hash = createHash('sha256');
-  let openedBytes = 0;
-  const opened = await decryptEnvelopedData({
+  let decryptedBytes = 0;
+  const decrypted = await decryptEnvelopedData({
     cms: () => watchMemory(enveloped.chunks()),
     keys: [{ keyId: 'key', certificate }],
     port: {
       unwrapRsa: async ({ transport, ciphertext, lengthBytes }) =>
         unwrapRsa(key, transport, ciphertext, lengthBytes),
-      deriveSharedSecret: () => Promise.reject(new Error('not asked for')),
-      decapsulate: () => Promise.reject(new Error('not asked for')),
+      deriveSharedSecret: () => Promise.reject(new Error('must not be called')),
+      decapsulate: () => Promise.reject(new Error('must not be called')),
     },
     newStore: () => createSealedScratch(dirname(keyFile)),
     weakCiphers: [],
   });
-  for (const piece of watchMemory(opened.content?.chunks() ?? [])) {
+  for (const piece of watchMemory(decrypted.content?.chunks() ?? [])) {
     hash.update(piece);
-    openedBytes += piece.length;
+    decryptedBytes += piece.length;
   }
   const expected = createHash('sha256');
   for (const piece of signed.chunks()) expected.update(piece);
   let contentBytes = 0;
-  const inside = readSigned({
+  const opaqueReport = readSigned({
     cms: watchMemory(signed.chunks()),
     onContent: (piece) => {
       contentBytes += piece.length;
     },
   });
-  const same = hash.digest('hex') === expected.digest('hex');
+  const isIdentical = hash.digest('hex') === expected.digest('hex');
   console.log(
     JSON.stringify({
-      right: verified.problem === null && inside.problem === null && opened.outcome === 'opened' && same,
-      openedBytes,
+      isCorrect:
+        detachedReport.problem === null &&
+        opaqueReport.problem === null &&
+        decrypted.outcome === 'opened' &&
+        isIdentical,
+      decryptedBytes,
       contentBytes,
-      grownBytes: peak - before,
+      grownBytes: peakBytes - baselineBytes,
     }),
   );
 }
 
-watch();
-const before = peak;
+sampleMemory();
+const baselineBytes = peakBytes;
 await run();

@@ -17,7 +17,7 @@ function assertConstantMemory(sizeBytes: number, cipher: string): void {
   users.openssl('x509 -in rsa-2048.pem -outform DER -out large.der');
   const args = [child, keyPem, users.path('large.der'), String(sizeBytes), cipher];
   const result = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
-  assert.equal(result.right, true);
+  assert.equal(result.isCorrect, true);
   assert.equal(result.contentBytes, sizeBytes);
   assert.ok(result.grownBytes < GROWN_BYTES_MAX, `grew by ${result.grownBytes} bytes`);
 }

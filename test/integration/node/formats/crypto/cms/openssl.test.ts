@@ -28,8 +28,8 @@ const SCHEMES: [key: CmsKeyKind, scheme: SignatureScheme, name: string][] = [
 ];
 
 describe('our signatures', () => {
-  for (const [kind, scheme, text] of SCHEMES) {
-    it(`are verified by openssl: ${kind}, ${text}`, async () => {
+  for (const [kind, scheme, name] of SCHEMES) {
+    it(`are verified by openssl: ${kind}, ${name}`, async () => {
       const user = users.person(kind);
       const signRequest = { ...request(user, scheme), otherCertificates: [users.caDer] };
       writeFileSync(users.path('p7s'), await signDetached(chunkedContent(MAIL).chunks(), signRequest));
@@ -116,14 +116,17 @@ const OPENSSL_SIGN: [key: CmsKeyKind, options: string, reportedAlgorithm: string
 ];
 
 describe('signatures made by openssl', () => {
-  for (const [kind, options, text] of OPENSSL_SIGN) {
+  for (const [kind, options, reportedAlgorithm] of OPENSSL_SIGN) {
     it(`are verified here: ${kind} ${options}`, () => {
       const sign = `cms -sign -binary -in mail -signer ${kind}.pem -inkey ${kind}.key ${options} -outform DER`;
       users.person(kind);
       const detached = read(users.openssl(sign), MAIL);
       assert.equal(detached.problem, null);
       assert.equal(detached.embedded, false);
-      assert.ok(detached.signers[0]?.algorithms.includes(text), detached.signers[0]?.algorithms.join());
+      assert.ok(
+        detached.signers[0]?.algorithms.includes(reportedAlgorithm),
+        detached.signers[0]?.algorithms.join(),
+      );
       // OpenSSL 3.0 cannot write PSS parameters while streaming.
       const streamed = options.includes('pss') ? [] : ['-nodetach -stream', '-nodetach -stream -indef'];
       for (const formOptions of ['-nodetach', ...streamed]) {

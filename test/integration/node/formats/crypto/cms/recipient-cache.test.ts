@@ -1,5 +1,5 @@
 /**
- * A message for several of our users: each gets the same result as if it were parsed for them alone, from their own
+ * A message for several users: each gets the same result as if it were parsed for them alone, from their own
  * recipient entries.
  */
 import assert from 'node:assert/strict';
@@ -31,9 +31,9 @@ async function decrypt(cms: Buffer, { decryption }: CmsUser, recipientCache: Rec
 }
 
 describe('a message that was already parsed for another recipient', () => {
-  for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const)
-    it(`is decrypted for the recipients that it names by ${namedBy}, each with one entry, and for nobody else`, async () => {
-      const cms: Buffer = buildEnveloped(namedBy);
+  for (const identifierType of ['issuer-and-serial', 'subject-key-id'] as const)
+    it(`is decrypted for the recipients that it names by ${identifierType}, each with one entry, and for nobody else`, async () => {
+      const cms: Buffer = buildEnveloped(identifierType);
       const cache: RecipientCache = {};
       const results: unknown[] = [];
       for (const recipient of [...addressees, stranger])

@@ -41,7 +41,7 @@ writeFileSync(users.path('mail'), MAIL);
 const alice = users.person('rsa-2048');
 const bob = users.person('p-256');
 const RSA: SignatureScheme = { scheme: 'rsa-pkcs1', hash: 'sha256' };
-const LARGE_MAIL = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]);
+const LARGE_MESSAGE = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]);
 
 function buildEnveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, user: CmsUser = alice): Buffer {
   const recipients = [
@@ -106,7 +106,7 @@ describe('altered ciphertext', () => {
 
   for (const [name, content] of [
     ['small', MAIL],
-    ['large', LARGE_MAIL],
+    ['large', LARGE_MESSAGE],
   ] as const) {
     it(`in GCM mode releases nothing at all: ${name}`, async () => {
       const cms = buildEnveloped('aes-256-gcm', content);
@@ -322,8 +322,8 @@ describe('failures after a key is used are indistinguishable', () => {
   const buildDamagedVariants = (cms: Buffer): [string, Buffer][] => {
     const keyOffset = cms.indexOf(encodeDer(oid(OID.rsaEncryption))) + 30;
     return [
-      ['key octets altered', flipBit(cms, keyOffset)],
-      ['last octet altered', flipBit(cms, cms.length - 1)],
+      ['key bytes altered', flipBit(cms, keyOffset)],
+      ['last byte altered', flipBit(cms, cms.length - 1)],
       ['content altered', flipBit(cms, cms.length - 40)],
       ['cut off', cms.subarray(0, cms.length - 20)],
     ];

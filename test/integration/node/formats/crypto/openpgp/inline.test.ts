@@ -14,13 +14,13 @@ describe('inline PGP', () => {
   let ourSide: OurSide;
   let ourKey: OurKey;
   let gpg: Gnupg;
-  let partner: Buffer;
+  let partnerKey: Buffer;
   before(async () => {
     ourSide = await OurSide.start();
     ourKey = await ourSide.make('curve25519');
     gpg = new Gnupg('gpg');
     gpg.mustRun(['--import'], ourKey.publicKey);
-    partner = gpg.makeKey('bob@example.net', [
+    partnerKey = gpg.makeKey('bob@example.net', [
       'Key-Type: EDDSA',
       'Key-Curve: ed25519',
       'Subkey-Type: ECDH',
@@ -33,7 +33,7 @@ describe('inline PGP', () => {
   });
 
   const readInline = (text: Uint8Array) =>
-    decryptAndVerifyInline({ ...ourSide.opening(ourKey, [trustedKey(partner)]), text });
+    decryptAndVerifyInline({ ...ourSide.opening(ourKey, [trustedKey(partnerKey)]), text });
 
   it('is not detected in plain text, a lone armour header or a quoted block', async () => {
     for (const text of ['', 'plain', '-----BEGIN PGP MESSAGE-----', '> -----BEGIN PGP MESSAGE-----\n> x\n']) {

@@ -19,7 +19,7 @@ import {
   trustedKey,
 } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
-const MAIL = Buffer.from('Content-Type: text/plain\r\n\r\nHello sequoia\r\n');
+const PLAINTEXT = Buffer.from('Content-Type: text/plain\r\n\r\nHello sequoia\r\n');
 
 describe('OpenPGP with sq', () => {
   let ourSide: OurSide;
@@ -51,36 +51,40 @@ describe('OpenPGP with sq', () => {
       assert.deepEqual(partner.addresses, [`${suite}@example.net`]);
 
       const { message } = await encryptOpenPgp({
-        content: MAIL,
+        content: PLAINTEXT,
         recipients: [{ publicKey: partner.publicKey, hidden: false }],
         signer: ourSide.signer(ourKey),
         atMs: Date.now(),
       });
       const ourKeyFile = join(folder, 'ours.pgp');
       const args = ['--recipient-key', secret, '--signer-cert', ourKeyFile, '--signatures', '1'];
-      assert.deepEqual(mustRun('sq', ['decrypt', ...args], message), MAIL);
+      assert.deepEqual(mustRun('sq', ['decrypt', ...args], message), PLAINTEXT);
 
-      const fromSq = mustRun('sq', ['encrypt', '--recipient-cert', ourKeyFile, '--signer-key', secret], MAIL);
+      const fromSq = mustRun(
+        'sq',
+        ['encrypt', '--recipient-cert', ourKeyFile, '--signer-key', secret],
+        PLAINTEXT,
+      );
       const result = await decryptOpenPgp({
         ...ourSide.opening(ourKey, [trustedKey(partner.publicKey)]),
         message: fromSq,
       });
       assert.ok(result.kind === 'opened', JSON.stringify(result));
-      assert.deepEqual(Buffer.from(result.content), MAIL);
+      assert.deepEqual(Buffer.from(result.content), PLAINTEXT);
       const signed = result.layers.at(-1);
       assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(result.layers));
 
-      const signature = mustRun('sq', ['sign', '--detached', '--signer-key', secret], MAIL);
+      const signature = mustRun('sq', ['sign', '--detached', '--signer-key', secret], PLAINTEXT);
       const findSigners = knownSigners(trustedKey(partner.publicKey));
       const report = await verifyDetached({
-        content: MAIL,
+        content: PLAINTEXT,
         signature,
         findSigners,
         atMs: Date.now(),
         whole: true,
       });
       assert.equal(report.outcome, 'valid');
-      const ourSignature = await signDetached(MAIL, ourSide.signer(ourKey), Date.now());
+      const ourSignature = await signDetached(PLAINTEXT, ourSide.signer(ourKey), Date.now());
       const verifyArgs = [
         'verify',
         '--signer-cert',
@@ -88,7 +92,7 @@ describe('OpenPGP with sq', () => {
         '--detached',
         file('sig', ourSignature.signature),
       ];
-      mustRun('sq', [...verifyArgs, file('mail', MAIL)]);
+      mustRun('sq', [...verifyArgs, file('mail', PLAINTEXT)]);
     });
   }
 });
@@ -111,7 +115,7 @@ describe('RFC 9580 OpenPGP', () => {
       });
       const key = await ourSide.import(privateKey.write());
       assert.equal(key.fingerprint.length, 64);
-      const request = { content: MAIL, signer: ourSide.signer(key), atMs: Date.now() };
+      const request = { content: PLAINTEXT, signer: ourSide.signer(key), atMs: Date.now() };
       for (const hidden of [false, true]) {
         const { message, algorithms } = await encryptOpenPgp({
           ...request,
@@ -123,15 +127,15 @@ describe('RFC 9580 OpenPGP', () => {
           message,
         });
         assert.ok(result.kind === 'opened', JSON.stringify(result));
-        assert.deepEqual(Buffer.from(result.content), MAIL);
+        assert.deepEqual(Buffer.from(result.content), PLAINTEXT);
         const [encrypted, signed] = result.layers;
         assert.ok(encrypted?.kind === 'encrypted' && encrypted.algorithms[0] === 'AES-256-OCB');
         assert.ok(signed?.kind === 'signed' && signed.outcome === 'valid', JSON.stringify(signed));
       }
-      const { signature } = await signDetached(MAIL, ourSide.signer(key), Date.now());
+      const { signature } = await signDetached(PLAINTEXT, ourSide.signer(key), Date.now());
       const findSigners = knownSigners(trustedKey(key.publicKey));
       const report = await verifyDetached({
-        content: MAIL,
+        content: PLAINTEXT,
         signature,
         findSigners,
         atMs: Date.now(),

@@ -31,11 +31,11 @@ export const timeStampCertificate = (
 };
 
 export async function createTimeStamp(
-  clock: TestCertificate,
-  over: Uint8Array,
+  tsa: TestCertificate,
+  content: Uint8Array,
   atMs: number,
 ): Promise<Uint8Array> {
-  const imprint = createHash('sha256').update(over).digest();
+  const imprint = createHash('sha256').update(content).digest();
   const info = sequence(
     integer(1),
     oid('1.2.3.4.1'),
@@ -44,9 +44,9 @@ export async function createTimeStamp(
     generalizedTime(atMs),
   );
   const signed = await signOpaque(chunkedContent(encodeDer(info)), {
-    certificate: clock.certificate,
+    certificate: tsa.certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
-    sign: softwareSigner(clock.key),
+    sign: softwareSigner(tsa.key),
     signingTimeMs: atMs,
     otherCertificates: [],
     encryptionCertificate: null,

@@ -14,11 +14,11 @@ const tsa = opensslTsa();
 after(() => tsa.remove());
 const users = new CmsUsers();
 
-const queryFor = (data: Uint8Array, policy: string | null = null, nonce = 0xfedcba9876543210n): Buffer =>
+const buildQuery = (data: Uint8Array, policy: string | null = null, nonce = 0xfedcba9876543210n): Buffer =>
   writeTimeStampQuery({ imprint: createHash('sha256').update(data).digest(), nonce, policy });
 
-function stampOver(data: Uint8Array, policy?: string): Uint8Array {
-  const response = readTimeStampResponse(tsa.answer(queryFor(data, policy)));
+function requestToken(data: Uint8Array, policy?: string): Uint8Array {
+  const response = readTimeStampResponse(tsa.answer(buildQuery(data, policy)));
   if (response.kind === 'refused') throw new Error(response.reason);
   return response.token;
 }
@@ -26,24 +26,24 @@ function stampOver(data: Uint8Array, policy?: string): Uint8Array {
 describe('a time stamp', () => {
   const text = Buffer.from('the stamped content');
   it('from openssl is parsed with its time, policy, nonce and certificates', () => {
-    const stamp = readTimeStamp(stampOver(text), text);
+    const stamp = readTimeStamp(requestToken(text), text);
     assert.ok(stamp);
     assert.ok(Math.abs(stamp.atMs - Date.now()) < 60_000);
     assert.equal(stamp.policy, TSA_POLICY);
     assert.equal(stamp.nonce, 0xfedcba9876543210n);
     assert.equal(stamp.certificate.subject.rdns.at(-1)?.[0]?.value, 'Clock');
     assert.equal(stamp.certificates.length, 2);
-    assert.equal(readTimeStamp(stampOver(text, '1.2.3.4.5'), text)?.policy, '1.2.3.4.5');
+    assert.equal(readTimeStamp(requestToken(text, '1.2.3.4.5'), text)?.policy, '1.2.3.4.5');
   });
 
   it('that is refused comes with a reason', () => {
-    const refusal = (query: Uint8Array) => readTimeStampResponse(tsa.answer(query));
-    assert.deepEqual(refusal(queryFor(text, '1.9.9')), {
+    const readResponse = (query: Uint8Array) => readTimeStampResponse(tsa.answer(query));
+    assert.deepEqual(readResponse(buildQuery(text, '1.9.9')), {
       kind: 'refused',
       reason:
         'the server does not support the requested policy; server message: Requested policy is not supported.',
     });
-    assert.equal(refusal(Buffer.from('nonsense')).kind, 'refused');
+    assert.equal(readResponse(Buffer.from('nonsense')).kind, 'refused');
     const page = readTimeStampResponse(Buffer.from('<html>Please sign in</html>'));
     assert.deepEqual(page, {
       kind: 'refused',
@@ -52,7 +52,7 @@ describe('a time stamp', () => {
   });
 
   it('is rejected for other content or if it is truncated, and no changed bit alters its time or signer', () => {
-    const token = stampOver(text);
+    const token = requestToken(text);
     assert.equal(readTimeStamp(token, Buffer.from('something else')), null);
     for (let offset = 0; offset < token.length; offset += 7) {
       const altered = Uint8Array.from(token);
@@ -75,7 +75,7 @@ describe('a signature with a time stamp', () => {
       ...request(users.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
       requestTimeStamp: async (signature) => {
         signatureValue = signature;
-        return stampOver(signature);
+        return requestToken(signature);
       },
     });
     const report = read(cms, MAIL);

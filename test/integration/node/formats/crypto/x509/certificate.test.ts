@@ -229,9 +229,12 @@ describe('a bundle of certificates', () => {
 describe('hostile input', () => {
   it('is rejected with X509Error and nothing else, whatever was changed', async () => {
     const ca = root();
-    const line = { serial: '4a', reason: 'keyCompromise', revokedAt: NOW, notAfter: NOW } as const;
+    const entry = { serial: '4a', reason: 'keyCompromise', revokedAt: NOW, notAfter: NOW } as const;
     const dates = { thisUpdateMs: NOW, nextUpdateMs: NOW + 1000, number: 1 };
-    const crl = await issueCrl({ issuer: ca.certificate, entries: [line], ...dates }, softwareSigner(ca.key));
+    const crl = await issueCrl(
+      { issuer: ca.certificate, entries: [entry], ...dates },
+      softwareSigner(ca.key),
+    );
     const alice = userCertificate(ca, { more: [extension(OID.nameConstraints, sequence(), true)] });
     const uses = [
       (bytes: Uint8Array) => certificateAddresses(readCertificate(bytes)),

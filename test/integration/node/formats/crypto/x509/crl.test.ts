@@ -43,12 +43,12 @@ import {
 const ca = root();
 const alice = userCertificate(ca);
 const bob = userCertificate(ca, { name: 'Bob', mail: ['bob@example.org'] });
-const revokedEntry = (serial: string, change: Partial<RevokedSerial> = {}): RevokedSerial => ({
+const revokedEntry = (serial: string, overrides: Partial<RevokedSerial> = {}): RevokedSerial => ({
   serial,
   reason: 'unspecified',
   revokedAt: NOW - DAY,
   notAfter: NOW + DAY,
-  ...change,
+  ...overrides,
 });
 const issue = (entries: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1) =>
   issueCrl(
@@ -57,8 +57,8 @@ const issue = (entries: readonly RevokedSerial[], thisUpdateMs = NOW, number = 1
   );
 const verifyCrls = (...ders: readonly Uint8Array[]): VerifiedCrl[] =>
   ders.map((der) => toVerifiedCrl(readCrl(der), ca.certificate) ?? assert.fail('not signed by the CA'));
-const checkStatus = (lists: readonly VerifiedCrl[], owner = alice, atMs = NOW) =>
-  checkCrlStatus(lists, owner.certificate, atMs).kind;
+const checkStatus = (crls: readonly VerifiedCrl[], owner = alice, atMs = NOW) =>
+  checkCrlStatus(crls, owner.certificate, atMs).kind;
 
 const getEntry = (crl: Crl, serial: string, issuer = ca.certificate) =>
   crl.find({ serialOctets: Buffer.from(serial, 'hex'), issuer: issuer.subject });
@@ -204,15 +204,15 @@ authorityKeyIdentifier = keyid
 describe('the status of a certificate according to CRLs', () => {
   it('is revoked if it is listed, good if not, and unknown without a CRL', async () => {
     assert.equal(checkStatus([]), 'unknown');
-    const lists = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
-    assert.equal(checkStatus(lists, alice), 'revoked');
-    assert.equal(checkStatus(lists, bob), 'good');
+    const crls = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
+    assert.equal(checkStatus(crls, alice), 'revoked');
+    assert.equal(checkStatus(crls, bob), 'good');
   });
   it('is unknown with an outdated CRL, whose revocations still apply', async () => {
-    const lists = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
-    assert.equal(checkStatus(lists, bob, NOW + 8 * DAY), 'unknown');
-    assert.equal(checkStatus(lists, alice, NOW + 8 * DAY), 'revoked');
-    assert.equal(checkStatus(lists, bob, NOW - DAY), 'unknown');
+    const crls = verifyCrls(await issue([revokedEntry(alice.certificate.serial)]));
+    assert.equal(checkStatus(crls, bob, NOW + 8 * DAY), 'unknown');
+    assert.equal(checkStatus(crls, alice, NOW + 8 * DAY), 'revoked');
+    assert.equal(checkStatus(crls, bob, NOW - DAY), 'unknown');
   });
   it('follows the later CRL, in whatever order they arrive', async () => {
     const before = await issue([revokedEntry(alice.certificate.serial)], NOW - DAY, 1);
@@ -221,9 +221,9 @@ describe('the status of a certificate according to CRLs', () => {
     assert.equal(checkStatus(verifyCrls(after, before)), 'good');
   });
   it('ignores a CRL signed by another key, or by a CA that may not sign CRLs', async () => {
-    const list = readCrl(await issue([]));
-    assert.equal(toVerifiedCrl(list, root().certificate), null);
-    assert.equal(toVerifiedCrl(list, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
+    const crl = readCrl(await issue([]));
+    assert.equal(toVerifiedCrl(crl, root().certificate), null);
+    assert.equal(toVerifiedCrl(crl, root({ key: ca.key, usage: ['keyCertSign'] }).certificate), null);
   });
   it('is unknown if the CRL covers only CAs or some reasons, is a delta, or has an unknown critical extension', () => {
     const scope = (...fields: DerNode[]) =>

@@ -24,8 +24,8 @@ export function gpgsmVerdicts(chains: readonly KnownChain[], atMs: number): stri
       const env = { ...process.env, GNUPGHOME: home, LC_ALL: 'C' };
       return spawnSync('gpgsm', [...options, ...args], { env, encoding: 'utf8', input }).stdout;
     };
-    const all = new Set(chains.flatMap(({ leaf, others, anchor }) => [anchor, ...others, leaf]));
-    run(['--import'], [...all].map(({ der }) => pem(der)).join(''));
+    const certificates = new Set(chains.flatMap(({ leaf, others, anchor }) => [anchor, ...others, leaf]));
+    run(['--import'], [...certificates].map(({ der }) => pem(der)).join(''));
     const blocks = run(['--with-validation', '--list-keys']).split(/\n\s*\n/);
     spawnSync('gpgconf', ['--homedir', home, '--kill', 'all']);
     return chains.map(({ leaf }) => {

@@ -53,7 +53,7 @@ const createRoot = (key: KeyObject, atMs = NOW): Promise<X509Certificate> =>
     softwareSigner(key),
   );
 
-const request = (issuer: X509Certificate, change: Partial<MailCertificateRequest> = {}) => ({
+const request = (issuer: X509Certificate, overrides: Partial<MailCertificateRequest> = {}) => ({
   issuer,
   address: 'alice@example.org',
   publicKey: publicDer(keys.rsa!),
@@ -61,7 +61,7 @@ const request = (issuer: X509Certificate, change: Partial<MailCertificateRequest
   validityDays: 365,
   atMs: NOW,
   crlUrl: 'http://gateway.example.org/ca.crl',
-  ...change,
+  ...overrides,
 });
 
 const dumpWithOpenssl = (certificate: X509Certificate): string =>
@@ -178,8 +178,8 @@ describe('the built-in CA', () => {
 
   it('sets the key usage according to the purpose and the key type', async () => {
     const ca = await createRoot(keys['P-256']!);
-    const listKeyUsage = async (change: Partial<MailCertificateRequest>) => {
-      const issued = await issueMailCertificate(request(ca, change), softwareSigner(keys['P-256']!));
+    const listKeyUsage = async (overrides: Partial<MailCertificateRequest>) => {
+      const issued = await issueMailCertificate(request(ca, overrides), softwareSigner(keys['P-256']!));
       return [...(issued.extensions.keyUsage ?? [])];
     };
     assert.deepEqual(await listKeyUsage({ usage: 'sign' }), ['digitalSignature']);
@@ -201,24 +201,24 @@ describe('the built-in CA', () => {
 
   it('includes the organisation and its registration number on request', async () => {
     const ca = await createRoot(keys['P-256']!);
-    const issue = (change: object) =>
+    const issue = (overrides: object) =>
       issueMailCertificate(
         request(ca, {
-          organization: { name: 'Example Ltd', identifier: 'NTRNL-12345678', country: 'NL', ...change },
+          organization: { name: 'Example Ltd', identifier: 'NTRNL-12345678', country: 'NL', ...overrides },
         }),
         softwareSigner(keys['P-256']!),
       );
     const output = dumpWithOpenssl(await issue({}));
     assert.match(output, /Subject: CN=alice@example.org,.*NTRNL-12345678,O=Example Ltd,C=NL\n/);
     assert.match(output, /Policy: 2.23.140.1.5.2.3\s/);
-    for (const [change, reason] of [
+    for (const [overrides, reason] of [
       [{ identifier: '12345678' }, /registration number in an unknown format/],
       [{ country: 'DE' }, /registration in another country/],
       [{ country: 'Germany' }, /not a two-letter code/],
       [{ name: ' - ' }, /without meaningful content/],
       [{ name: 'x'.repeat(65) }, /too long/],
     ] as const) {
-      await assert.rejects(issue(change), reason);
+      await assert.rejects(issue(overrides), reason);
     }
   });
 
@@ -258,8 +258,8 @@ describe('the built-in CA', () => {
       [{ publicKey: publicDer(keys.ed25519!), usage: 'encrypt' }, /does not fit the key/],
       [{ atMs: ca.notAfterMs + 7_200_000 }, /expired before it is issued/],
     ];
-    for (const [change, reason] of violatingRequests) {
-      const issued = issueMailCertificate(request(ca, change), countingSigner);
+    for (const [overrides, reason] of violatingRequests) {
+      const issued = issueMailCertificate(request(ca, overrides), countingSigner);
       await assert.rejects(issued, (error: Error & { code: string }) => {
         assert.equal(error.code, 'profile-violation');
         assert.match(error.message, reason);

@@ -58,7 +58,7 @@ const withMinimum = (minimum: number): Chain => {
 };
 const VIOLATED = 'name-constraints';
 
-const MAIL: readonly Row[] = [
+const ADDRESS_CASES: readonly Row[] = [
   ['a host permits its mailboxes', 'ok', permits(rfc822('example.org'), rfc822('a@Example.ORG'))],
   [
     'a host does not permit its subdomains',
@@ -145,7 +145,7 @@ const MAIL: readonly Row[] = [
   ],
 ];
 
-const OTHERS: readonly Row[] = [
+const OTHER_NAME_CASES: readonly Row[] = [
   ['directory names: within the permitted subtree', 'ok', permits(directory('ALICE'))],
   ['directory names: outside the permitted subtree', VIOLATED, permits(directory('Mallory'))],
   ['directory names: excluded', VIOLATED, excludes(directory('Alice'))],
@@ -191,5 +191,5 @@ const OTHERS: readonly Row[] = [
   ],
 ];
 
-describe('addresses that a CA may certify', () => testChains(MAIL, { gpgsm: false }));
-describe('other names that a CA may certify', () => testChains(OTHERS, { gpgsm: false }));
+describe('addresses that a CA may certify', () => testChains(ADDRESS_CASES, { gpgsm: false }));
+describe('other names that a CA may certify', () => testChains(OTHER_NAME_CASES, { gpgsm: false }));

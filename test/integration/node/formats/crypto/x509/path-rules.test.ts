@@ -58,21 +58,17 @@ const unknownExtension = (critical: boolean): DerNode =>
 const home = root({ name: 'Home', more: [policies(OID.anyPolicy)] });
 
 /** A chain under one or more nested CAs of these shapes. */
-function buildChain(
-  authorities: readonly CertificateShape[],
-  leaf: CertificateShape = {},
-  anchor = home,
-): Chain {
+function buildChain(cas: readonly CertificateShape[], leaf: CertificateShape = {}, anchor = home): Chain {
   const others: TestCertificate[] = [];
-  for (const [depth, shape] of authorities.entries()) {
+  for (const [depth, shape] of cas.entries()) {
     others.push(intermediateCa(others.at(-1) ?? anchor, shape.name ?? `CA ${depth}`, shape));
   }
   return { leaf: userCertificate(others.at(-1) ?? anchor, leaf), others, anchor };
 }
 /** The same, specified by extensions only. */
-const chainWithExtensions = (authorities: readonly DerNode[][], leaf: readonly DerNode[]): Chain =>
+const chainWithExtensions = (cas: readonly DerNode[][], leaf: readonly DerNode[]): Chain =>
   buildChain(
-    authorities.map((more) => ({ more })),
+    cas.map((more) => ({ more })),
     { more: leaf },
   );
 
@@ -83,8 +79,8 @@ const chainWithIssuerName = (name: string): Chain => ({
   anchor: home,
 });
 
-/** Home → bridge → partner. `back` adds the reverse certificates, which form loops. */
-function bridgedChain(shape: CertificateShape, back: boolean): Chain {
+/** Home → bridge → partner. `hasLoops` adds the reverse certificates, which form loops. */
+function bridgedChain(shape: CertificateShape, hasLoops: boolean): Chain {
   const bridge = root({ name: 'Bridge' });
   const partner = root({ name: 'Partner' });
   const crossCertify = (
@@ -94,7 +90,7 @@ function bridgedChain(shape: CertificateShape, back: boolean): Chain {
     more: CertificateShape = {},
   ): TestCertificate => intermediateCa(issuer, name, { key, ...more });
   const others = [
-    ...(back ? [crossCertify(partner, 'Bridge', bridge), crossCertify(bridge, 'Home', home)] : []),
+    ...(hasLoops ? [crossCertify(partner, 'Bridge', bridge), crossCertify(bridge, 'Home', home)] : []),
     crossCertify(home, 'Bridge', bridge, shape),
     crossCertify(bridge, 'Partner', partner),
   ];
@@ -208,7 +204,7 @@ const ANCHORS: readonly Row[] = [
   ],
 ];
 
-const CROSSED: readonly Row[] = [
+const CROSS_CERTIFIED: readonly Row[] = [
   [
     'a bridge between two companies, with loops',
     'ok',
@@ -322,5 +318,5 @@ const POLICIES: readonly Row[] = [
 
 describe('a path', () => testChains(BASIC, { gpgsm: true }));
 describe('a trust anchor', () => testChains(ANCHORS, { gpgsm: false }));
-describe('a path over cross-certificates', () => testChains(CROSSED, { gpgsm: true }));
+describe('a path over cross-certificates', () => testChains(CROSS_CERTIFIED, { gpgsm: true }));
 describe('policies along a path', () => testChains(POLICIES, { gpgsm: false }));

@@ -60,8 +60,8 @@ describe('a time-stamping certificate', () => {
       verdictFor(tsaCertificate(rootCa, { more: [usage(false, OID.timeStamping)] })),
       'wrong-usage',
     );
-    const mail = usage(true, OID.timeStamping, OID.emailProtection);
-    assert.equal(verdictFor(tsaCertificate(rootCa, { more: [mail] })), 'wrong-usage');
+    const twoPurposes = usage(true, OID.timeStamping, OID.emailProtection);
+    assert.equal(verdictFor(tsaCertificate(rootCa, { more: [twoPurposes] })), 'wrong-usage');
     assert.equal(verdictFor(tsaCertificate(rootCa, { more: [] })), 'wrong-usage');
     assert.equal(
       verdictFor(tsaCertificate(rootCa, { usage: ['digitalSignature', 'keyEncipherment'] })),
@@ -71,7 +71,7 @@ describe('a time-stamping certificate', () => {
   it('is invalid if its CA is restricted to other purposes', () => {
     const timeStampingCa = intermediateCa(rootCa, 'Clocks', { extendedUsage: [OID.timeStamping] });
     assert.equal(verdictFor(tsaCertificate(timeStampingCa), [timeStampingCa]), 'ok');
-    const mail = intermediateCa(rootCa, 'Mail', { extendedUsage: [OID.emailProtection] });
-    assert.equal(verdictFor(tsaCertificate(mail), [mail], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
+    const mailCa = intermediateCa(rootCa, 'Mail', { extendedUsage: [OID.emailProtection] });
+    assert.equal(verdictFor(tsaCertificate(mailCa), [mailCa], 'OK'), 'wrong-usage'); // As for mail, and as browsers do.
   });
 });

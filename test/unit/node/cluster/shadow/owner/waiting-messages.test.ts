@@ -16,7 +16,7 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const recipients = ['bob@partner.example'];
 
-function onHoldWith(
+function listRecipientsOnHold(
   t: TestContext,
   cause: Pick<QuarantineMetadata, 'reason' | 'rule' | 'waitsFor'>,
 ): string[] | undefined {
@@ -40,9 +40,9 @@ function onHoldWith(
 }
 
 it('reports a message that a rule has quarantined as on hold', (t) => {
-  assert.deepEqual(onHoldWith(t, { reason: 'held by rule', rule: 'Review' }), recipients);
+  assert.deepEqual(listRecipientsOnHold(t, { reason: 'held by rule', rule: 'Review' }), recipients);
 });
 
 it('does not report a message as on hold if it only waits for a key', (t) => {
-  assert.deepEqual(onHoldWith(t, { reason: 'no key', waitsFor: ['smime'] }), []);
+  assert.deepEqual(listRecipientsOnHold(t, { reason: 'no key', waitsFor: ['smime'] }), []);
 });

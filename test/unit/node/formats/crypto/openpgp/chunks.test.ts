@@ -20,11 +20,11 @@ const noise = (sizeBytes: number): Buffer =>
 
 /** Every piece is in the same memory, which the next one overwrites. */
 function* borrowedChunks(whole: Uint8Array, pieceBytes: number): Generator<Uint8Array> {
-  const shared = Buffer.alloc(pieceBytes);
+  const reusedBuffer = Buffer.alloc(pieceBytes);
   for (let offset = 0; offset < whole.length; offset += pieceBytes) {
     const piece = whole.subarray(offset, offset + pieceBytes);
-    shared.set(piece);
-    yield shared.subarray(0, piece.length);
+    reusedBuffer.set(piece);
+    yield reusedBuffer.subarray(0, piece.length);
   }
 }
 
