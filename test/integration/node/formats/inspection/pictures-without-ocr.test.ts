@@ -1,4 +1,4 @@
-/** How pictures are judged by their pixels alone. */
+/** How pictures are classified by their pixels alone. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { after, describe, it } from 'node:test';

@@ -27,11 +27,14 @@ const seed = fuzzSeed(2026);
 const assertContains = (text: string, pattern: RegExp) =>
   assert.ok(pattern.test(text), `${pattern} is not in ${text.slice(-300)}`);
 
-function renderAndInspect(mail: Buffer, draw = true): { text: string; attachments: string[]; pages: number } {
-  return withPdf(renderPdf(mail), (disk) => {
-    disk.check(draw);
-    const pages = Number(/Pages: +(\d+)/.exec(disk.run('pdfinfo', [disk.path]).out)?.[1]);
-    return { text: disk.text(), attachments: disk.attachments(), pages };
+function renderAndInspect(
+  message: Buffer,
+  draw = true,
+): { text: string; attachments: string[]; pages: number } {
+  return withPdf(renderPdf(message), (pdfFile) => {
+    pdfFile.check(draw);
+    const pages = Number(/Pages: +(\d+)/.exec(pdfFile.run('pdfinfo', [pdfFile.path]).out)?.[1]);
+    return { text: pdfFile.text(), attachments: pdfFile.attachments(), pages };
   });
 }
 
@@ -156,10 +159,10 @@ describe('malformed images', () => {
   });
 
   it('never make the parser throw', async () => {
-    const whole = ['logo.png', 'interlaced.png', 'palette.png', 'photo.jpg', 'dot.gif'].map(pdfFixture);
+    const pictures = ['logo.png', 'interlaced.png', 'palette.png', 'photo.jpg', 'dot.gif'].map(pdfFixture);
     const edit = fc.tuple(fc.nat(), fc.nat(255));
     const property = fc.property(
-      fc.constantFrom(...whole),
+      fc.constantFrom(...pictures),
       fc.array(edit, { maxLength: 6 }),
       fc.nat(),
       (picture, edits, cut) => {
@@ -172,11 +175,11 @@ describe('malformed images', () => {
   });
 
   it('are attached if they cannot be shown', () => {
-    const mail = multipartMail('Pictures', 'multipart/related', [
+    const message = multipartMail('Pictures', 'multipart/related', [
       part(['Content-Type: text/html'], '<p>See <img src="cid:a" alt="the fracture"></p>'),
       part(['Content-Type: image/webp; name="x.webp"', 'Content-ID: <a>'], Buffer.from('RIFF....WEBPVP8 ')),
     ]);
-    const { text, attachments } = renderAndInspect(mail);
+    const { text, attachments } = renderAndInspect(message);
     assertContains(text, /the fracture: image attached/);
     assert.deepEqual(attachments, ['x.webp']);
   });
@@ -199,13 +202,13 @@ describe('attachments', () => {
       renderPdf(
         multipartMail('Many', 'multipart/mixed', [part(['Content-Type: text/plain'], 'text'), ...parts]),
       ),
-      (disk) => {
-        disk.check();
-        const names = disk.attachments();
+      (pdfFile) => {
+        pdfFile.check();
+        const names = pdfFile.attachments();
         assert.equal(names.length, 500);
         assert.equal(new Set(names).size, 500);
-        assert.equal(disk.attachment('same.bin').toString(), 'content 0');
-        assert.equal(disk.attachment('same (500).bin').toString(), 'content 499');
+        assert.equal(pdfFile.attachment('same.bin').toString(), 'content 0');
+        assert.equal(pdfFile.attachment('same (500).bin').toString(), 'content 499');
       },
     );
   });
@@ -235,31 +238,31 @@ describe('attachments', () => {
 
 describe('text and header fields', () => {
   it('with an unknown, wrong or missing charset are still shown', () => {
-    const mail = (charset: string, bytes: Buffer, type = 'text/plain') =>
+    const message = (charset: string, bytes: Buffer, type = 'text/plain') =>
       multipartMail('Charset', 'multipart/mixed', [part([`Content-Type: ${type}${charset}`], bytes)]);
     const utf8 = Buffer.from('Grüße aus Köln');
     const latin1 = Buffer.from('Grüße aus Köln', 'latin1');
-    assertContains(renderAndInspect(mail('; charset=x-unknown', utf8)).text, /Grüße aus Köln/);
-    assertContains(renderAndInspect(mail('; charset=x-unknown', latin1)).text, /Grüße aus Köln/);
-    assertContains(renderAndInspect(mail('', latin1)).text, /Grüße aus Köln/);
+    assertContains(renderAndInspect(message('; charset=x-unknown', utf8)).text, /Grüße aus Köln/);
+    assertContains(renderAndInspect(message('; charset=x-unknown', latin1)).text, /Grüße aus Köln/);
+    assertContains(renderAndInspect(message('', latin1)).text, /Grüße aus Köln/);
     assertContains(
-      renderAndInspect(mail('; charset=utf-16le', Buffer.from('Grüße', 'utf16le'))).text,
+      renderAndInspect(message('; charset=utf-16le', Buffer.from('Grüße', 'utf16le'))).text,
       /Grüße/,
     );
     const koi8 = Buffer.concat([
       Buffer.from('<meta charset="koi8-r"><p>'),
       Buffer.from([0xf0, 0xd2, 0xc9, 0xd7, 0xc5, 0xd4]),
     ]);
-    assertContains(renderAndInspect(mail('', koi8, 'text/html')).text, /Привет/);
+    assertContains(renderAndInspect(message('', koi8, 'text/html')).text, /Привет/);
     assert.match(
-      renderAndInspect(mail('; charset=utf-8', Buffer.from([0x41, 0xff, 0xfe, 0x00, 0xc3, 0x42]))).text,
+      renderAndInspect(message('; charset=utf-8', Buffer.from([0x41, 0xff, 0xfe, 0x00, 0xc3, 0x42]))).text,
       /A.*B/s,
     );
   });
 
   it('with line breaks and PDF syntax in the subject are shown literally on one line', () => {
-    const mail = textMail('=?utf-8?Q?a=0D=0Ab=29_=3E=3E_endobj_=28=5C?=', 'text', 'text/plain');
-    const { text } = renderAndInspect(mail);
+    const message = textMail('=?utf-8?Q?a=0D=0Ab=29_=3E=3E_endobj_=28=5C?=', 'text', 'text/plain');
+    const { text } = renderAndInspect(message);
     assertContains(text, /a b\) >> endobj \(\\/);
   });
 
@@ -310,8 +313,8 @@ describe('mutated HTML', () => {
           const start = offset % (html.length + 1);
           html = html.slice(0, start) + fragment + html.slice(start + length);
         }
-        withPdf(renderPdf(htmlMail('Mutated', html)), (disk) => {
-          const { status, out, err } = disk.run('qpdf', ['--check', disk.path]);
+        withPdf(renderPdf(htmlMail('Mutated', html)), (pdfFile) => {
+          const { status, out, err } = pdfFile.run('qpdf', ['--check', pdfFile.path]);
           assert.equal(status, 0, `${out}${err}`);
         });
       },

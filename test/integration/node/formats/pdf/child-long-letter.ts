@@ -15,7 +15,7 @@ let html = '';
 for (let i = 0; html.length < CHARS; i += 1) html += LINES[kind]!(i);
 if (kind === 'table') html = `<table><tr><td>${html}</td></tr></table>`;
 const pdf: Buffer = renderPdf(htmlMail('Long', html));
-withPdf(pdf, (disk) => {
-  const pages = Number(/^Pages:\s+(\d+)/m.exec(disk.run('pdfinfo', [disk.path]).out)?.[1]);
+withPdf(pdf, (pdfFile) => {
+  const pages = Number(/^Pages:\s+(\d+)/m.exec(pdfFile.run('pdfinfo', [pdfFile.path]).out)?.[1]);
   console.log(JSON.stringify({ pages }));
 });

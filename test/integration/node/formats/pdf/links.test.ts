@@ -13,18 +13,18 @@ import {
   withPdf,
 } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
-const renderAndInspect = (mail: Buffer, changes: Partial<PdfRequest> = {}) =>
-  withPdf(renderPdf(mail, { reply: null, ...changes }), (disk) => {
-    disk.check(false);
-    const links = disk.links().map(({ text, url }) => `${text.replace(/\[\d\]/, '')} > ${url}`.trim());
+const renderAndInspect = (message: Buffer, changes: Partial<PdfRequest> = {}) =>
+  withPdf(renderPdf(message, { reply: null, ...changes }), (pdfFile) => {
+    pdfFile.check(false);
+    const links = pdfFile.links().map(({ text, url }) => `${text.replace(/\[\d\]/, '')} > ${url}`.trim());
     return {
       links: links.filter((link) => !link.startsWith('>')),
-      pages: disk
+      pages: pdfFile
         .text()
         .split('\f')
         .slice(0, -1)
         .map((page) => page.replace(/\s+/g, ' ')),
-      attachments: disk.attachments(),
+      attachments: pdfFile.attachments(),
     };
   });
 const linksIn = (html: string): string[] => renderAndInspect(htmlMail('Links', html)).links;
@@ -114,7 +114,9 @@ describe('a photo', () => {
       photo.writeUInt16BE(height, frame + 5);
       photo.writeUInt16BE(width, frame + 7);
       const parts = [part(['Content-Type: text/plain'], 'Look'), inline('jpeg', 'IMG_1.jpg', photo)];
-      return withPdf(renderPdf(multipartMail('Photo', 'multipart/mixed', parts)), (disk) => disk.text());
+      return withPdf(renderPdf(multipartMail('Photo', 'multipart/mixed', parts)), (pdfFile) =>
+        pdfFile.text(),
+      );
     };
     assert.doesNotMatch(textWith(6000, 4000), /not shown/);
     assert.match(textWith(16_000, 12_000), /IMG_1\.jpg: image attached, not shown here/);
@@ -122,11 +124,11 @@ describe('a photo', () => {
 
   it('in HEIC format is mentioned in the text, and attached under its name', () => {
     const html = part(['Content-Type: text/html'], '<p>Look</p><img src="cid:p@x">');
-    const mail = multipartMail('Photo', 'multipart/related', [
+    const message = multipartMail('Photo', 'multipart/related', [
       html,
       inline('heic', 'IMG_2.HEIC', Buffer.alloc(99)),
     ]);
-    const { pages, attachments } = renderAndInspect(mail);
+    const { pages, attachments } = renderAndInspect(message);
     assert.match(pages[1] ?? '', /IMG_2\.HEIC: image attached/);
     assert.deepEqual(attachments, ['IMG_2.HEIC']);
   });

@@ -14,9 +14,17 @@ import {
 } from '#test/support/node/formats/pdf/pdf-tools.ts';
 
 /** The words on the message's first page, with their positions in points from the top. */
-function getWords(mail: Buffer, page = 2): { word: string; x: number; y: number }[] {
-  return withPdf(renderPdf(mail), (disk) => {
-    const { out } = disk.run('pdftotext', ['-bbox', '-f', String(page), '-l', String(page), disk.path, '-']);
+function getWords(message: Buffer, page = 2): { word: string; x: number; y: number }[] {
+  return withPdf(renderPdf(message), (pdfFile) => {
+    const { out } = pdfFile.run('pdftotext', [
+      '-bbox',
+      '-f',
+      String(page),
+      '-l',
+      String(page),
+      pdfFile.path,
+      '-',
+    ]);
     return [...out.matchAll(/<word xMin="([\d.]+)" yMin="([\d.]+)"[^>]*>([^<]*)</g)].map(
       ([, x, y, word]) => ({
         word: word!,
@@ -61,8 +69,8 @@ describe('empty lines at the end of a message', () => {
   // Three pages are the minimum: the cover, the message, and the page with the reply button.
   it('do not create an extra page', () => {
     for (const end of ['<div><br></div>'.repeat(60), '<br>'.repeat(60), `<p>${'<br>'.repeat(60)}</p>`])
-      withPdf(renderPdf(htmlMail('Subject', `<p>above</p>${end}`)), (disk) =>
-        assert.match(disk.run('pdfinfo', [disk.path]).out, /Pages: +3\b/),
+      withPdf(renderPdf(htmlMail('Subject', `<p>above</p>${end}`)), (pdfFile) =>
+        assert.match(pdfFile.run('pdfinfo', [pdfFile.path]).out, /Pages: +3\b/),
       );
   });
 });
@@ -70,9 +78,16 @@ describe('empty lines at the end of a message', () => {
 /** An image with a red bar at the top, as stored by a camera that was rotated. */
 function photo(orientation: number): Buffer {
   const template = { ...standardTemplate('', 'en'), accent: '#ff0000' };
-  const plain = withPdf(renderPdf(textMail('x', 'x'), { template }), (disk) => {
-    disk.run('pdftoppm', ['-jpeg', '-r', '40', '-singlefile', disk.path, join(disk.folder, 'photo')]);
-    return readFileSync(join(disk.folder, 'photo.jpg'));
+  const plain = withPdf(renderPdf(textMail('x', 'x'), { template }), (pdfFile) => {
+    pdfFile.run('pdftoppm', [
+      '-jpeg',
+      '-r',
+      '40',
+      '-singlefile',
+      pdfFile.path,
+      join(pdfFile.folder, 'photo'),
+    ]);
+    return readFileSync(join(pdfFile.folder, 'photo.jpg'));
   });
   const tiff = Buffer.from('4d4d002a00000008000101120003000000010000000000000000', 'hex');
   tiff.writeUInt16BE(orientation, 18);
@@ -82,10 +97,18 @@ function photo(orientation: number): Buffer {
 }
 
 /** The side of the image on which the bar appears. */
-function findBarSide(mail: Buffer): string {
-  return withPdf(renderPdf(mail), (disk) => {
-    disk.run('pdftoppm', ['-r', '72', '-f', '2', '-singlefile', disk.path, join(disk.folder, 'seen')]);
-    const ppm = readFileSync(join(disk.folder, 'seen.ppm'));
+function findBarSide(message: Buffer): string {
+  return withPdf(renderPdf(message), (pdfFile) => {
+    pdfFile.run('pdftoppm', [
+      '-r',
+      '72',
+      '-f',
+      '2',
+      '-singlefile',
+      pdfFile.path,
+      join(pdfFile.folder, 'seen'),
+    ]);
+    const ppm = readFileSync(join(pdfFile.folder, 'seen.ppm'));
     const [head, width] = /^P6\s+(\d+)\s+\d+\s+255\s/.exec(ppm.toString('latin1', 0, 40))!;
     const columns = Number(width);
     const red: [number, number][] = [];
@@ -94,8 +117,8 @@ function findBarSide(mail: Buffer): string {
     assert.ok(red.length > 100, 'the picture is on the page');
     const xs = red.map(([x]) => x).sort((a, b) => a - b);
     const ys = red.map(([, y]) => y).sort((a, b) => a - b);
-    const countNear = (all: readonly number[], edge: number) =>
-      all.filter((position) => Math.abs(position - edge) <= 1).length;
+    const countNear = (positions: readonly number[], edge: number) =>
+      positions.filter((position) => Math.abs(position - edge) <= 1).length;
     const sides = {
       left: countNear(xs, xs[0]!),
       right: countNear(xs, xs.at(-1)!),
@@ -110,11 +133,11 @@ describe('a photograph', () => {
   const sides = ['top', 'top', 'bottom', 'bottom', 'left', 'right', 'right', 'left'];
   for (const [i, side] of sides.entries()) {
     it(`is rotated according to its Exif orientation ${i + 1} (its first row appears at the ${side})`, () => {
-      const mail = multipartMail('Photo', 'multipart/related', [
+      const message = multipartMail('Photo', 'multipart/related', [
         part(['Content-Type: text/html'], '<img src="cid:photo" width="250">'),
         part(['Content-Type: image/jpeg', 'Content-ID: <photo>'], photo(i + 1)),
       ]);
-      assert.equal(findBarSide(mail), side);
+      assert.equal(findBarSide(message), side);
     });
   }
 
@@ -125,8 +148,8 @@ describe('a photograph', () => {
       `<table><tr><td>${flyer}</td></tr></table>`,
       `<div style="padding:8px">${flyer}</div>`,
     ]) {
-      withPdf(renderPdf(htmlMail('Flyer', html)), (disk) =>
-        assert.match(disk.run('pdfinfo', [disk.path]).out, /Pages: +3\b/),
+      withPdf(renderPdf(htmlMail('Flyer', html)), (pdfFile) =>
+        assert.match(pdfFile.run('pdfinfo', [pdfFile.path]).out, /Pages: +3\b/),
       );
     }
   });
@@ -134,14 +157,14 @@ describe('a photograph', () => {
 
 describe('right-to-left names', () => {
   const HEBREW = 'לילה חסן';
-  const mail = (head: string) =>
+  const withHeader = (head: string) =>
     Buffer.from(
       `From: Ada <ada@clinic.example>\r\n${head}\r\nContent-Type: text/plain; charset=utf-8\r\n\r\nx`,
     );
 
   it('leave the order of adjacent addresses intact', () => {
     const wordBoxes = getWords(
-      mail(`To: bo@partner.example\r\nCc: ${HEBREW} <leila@one.example>, Yamada <yamada@two.example>`),
+      withHeader(`To: bo@partner.example\r\nCc: ${HEBREW} <leila@one.example>, Yamada <yamada@two.example>`),
     );
     const name = wordBoxes.find(({ word }) => /[א-ת]/.test(word))!;
     const [leila, yamada] = ['leila@', 'yamada@'].map(
@@ -153,11 +176,12 @@ describe('right-to-left names', () => {
 
   it('with a right-to-left override reverse neither the subject nor the text of the cover', () => {
     const RLO = '\u202e';
-    const wordBoxes = getWords(mail(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`), 2).map(
-      ({ word }) => word,
-    );
+    const wordBoxes = getWords(
+      withHeader(`To: ${RLO}bo <bo@partner.example>\r\nSubject: ${RLO}gnp.exe`),
+      2,
+    ).map(({ word }) => word);
     assert.ok(wordBoxes.includes('gnp.exe'), wordBoxes.join(' '));
-    const cover = mail('To: x@y.example').toString().replace('From: Ada', `From: ${RLO}Ada`);
+    const cover = withHeader('To: x@y.example').toString().replace('From: Ada', `From: ${RLO}Ada`);
     const words = getWords(Buffer.from(cover), 1)
       .map(({ word }) => word)
       .join(' ');

@@ -16,11 +16,11 @@ interface RenderedPdf {
   readonly pictures: number;
 }
 
-function renderAndInspect(mail: Buffer, language: Language = 'en'): RenderedPdf {
-  return withPdf(renderPdf(mail, { language }), (disk) => {
-    disk.check();
-    const pictures = disk.decryptedSource().match(/\/Subtype \/Image/g)?.length ?? 0;
-    return { text: disk.text().replace(/\s+/g, ' '), attachments: disk.attachments(), pictures };
+function renderAndInspect(message: Buffer, language: Language = 'en'): RenderedPdf {
+  return withPdf(renderPdf(message, { language }), (pdfFile) => {
+    pdfFile.check();
+    const pictures = pdfFile.decryptedSource().match(/\/Subtype \/Image/g)?.length ?? 0;
+    return { text: pdfFile.text().replace(/\s+/g, ' '), attachments: pdfFile.attachments(), pictures };
   });
 }
 
@@ -38,15 +38,18 @@ const photo = (disposition: string) =>
 describe('an image in a message without HTML', () => {
   it('appears at its place in the text, and is also attached', () => {
     for (const disposition of ['inline', '']) {
-      const mail = multipartMail('Photo', 'multipart/mixed', [
+      const message = multipartMail('Photo', 'multipart/mixed', [
         text('before'),
         photo(disposition),
         text('behind'),
       ]);
-      const { pictures, attachments } = renderAndInspect(mail);
+      const { pictures, attachments } = renderAndInspect(message);
       assert.equal(pictures, 1);
       assert.deepEqual(attachments, ['IMG_1.jpg']);
-      const tags = withPdf(renderPdf(mail), (disk) => disk.run('pdfinfo', ['-struct-text', disk.path]).out);
+      const tags = withPdf(
+        renderPdf(message),
+        (pdfFile) => pdfFile.run('pdfinfo', ['-struct-text', pdfFile.path]).out,
+      );
       assert.match(tags, /before[\s\S]*Figure[\s\S]*behind/);
     }
   });
@@ -86,7 +89,7 @@ const renderInvitation = (lines: readonly string[], language: Language = 'en', m
   );
 
 describe('an invitation', () => {
-  it('says what, when, where and from whom, and is attached for the calendar', () => {
+  it('shows its title, time, location and organiser, and is attached for the calendar', () => {
     const times = ['DTSTART;TZID=Europe/Berlin:20270112T140000', 'DTEND;TZID=Europe/Berlin:20270112T150000'];
     const { text: words, attachments } = renderInvitation([
       ...times,
@@ -150,11 +153,11 @@ describe('a forwarded message', () => {
   });
 
   it('without a file name is named after its subject', () => {
-    const mail = multipartMail('Fwd', 'multipart/mixed', [
+    const message = multipartMail('Fwd', 'multipart/mixed', [
       text('See below.'),
       forwardedPart('Decision', [html], ''),
     ]);
-    assert.deepEqual(renderAndInspect(mail).attachments, ['Decision.eml']);
+    assert.deepEqual(renderAndInspect(message).attachments, ['Decision.eml']);
   });
 
   it('is also shown if it forwards another one', () => {
@@ -212,7 +215,7 @@ describe('messages from Word', () => {
             ),
           ]),
         ),
-        (disk) => disk.run('pdftotext', ['-layout', disk.path, '-']).out,
+        (pdfFile) => pdfFile.run('pdftotext', ['-layout', pdfFile.path, '-']).out,
       );
     assert.doesNotMatch(lines(''), /2\.431,17 €/);
     for (const style of ['style="white-space:nowrap"', 'nowrap']) assert.match(lines(style), /2\.431,17 €/);

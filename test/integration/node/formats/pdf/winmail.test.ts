@@ -21,30 +21,30 @@ const WINMAIL_FIELDS = [
   'Content-Type: application/ms-tnef; name=winmail.dat',
   'Content-Disposition: attachment; filename=winmail.dat',
 ];
-const mail = (parts: string[], file = WINMAIL): Buffer =>
+const withWinmail = (parts: string[], file = WINMAIL): Buffer =>
   multipartMail('Prices', 'multipart/mixed', [...parts, part(WINMAIL_FIELDS, file)]);
 /** As the pipeline requests it. */
-const pdfOfOutlook = (message: Buffer): Buffer => renderPdf(message, unpackForPdf(pdfRequest(message)));
+const renderUnpacked = (message: Buffer): Buffer => renderPdf(message, unpackForPdf(pdfRequest(message)));
 
 describe('winmail.dat in a PDF', () => {
   it('is replaced by the files that it contains', () => {
     const text = part(['Content-Type: text/plain; charset=utf-8'], 'Grüße aus Outlook');
-    withPdf(pdfOfOutlook(mail([text])), (disk) => {
-      disk.check();
-      assert.deepEqual(disk.attachments().sort(), [LONG_NAME, 'photo.jpg'].sort());
-      assert.equal(disk.attachment(LONG_NAME).toString(), '%PDF the list');
-      assert.doesNotMatch(disk.text(), /winmail/);
+    withPdf(renderUnpacked(withWinmail([text])), (pdfFile) => {
+      pdfFile.check();
+      assert.deepEqual(pdfFile.attachments().sort(), [LONG_NAME, 'photo.jpg'].sort());
+      assert.equal(pdfFile.attachment(LONG_NAME).toString(), '%PDF the list');
+      assert.doesNotMatch(pdfFile.text(), /winmail/);
     });
   });
 
   it('that contains the whole message shows its text', () => {
-    withPdf(pdfOfOutlook(mail([])), (disk) => assert.match(disk.text(), /Grüße aus Outlook/));
+    withPdf(renderUnpacked(withWinmail([])), (pdfFile) => assert.match(pdfFile.text(), /Grüße aus Outlook/));
   });
 
   it('is left unchanged if it is truncated or not TNEF', () => {
     for (const file of [WINMAIL.subarray(0, -12), Buffer.from('no such thing')])
-      withPdf(pdfOfOutlook(mail([part(['Content-Type: text/plain'], 'x')], file)), (disk) => {
-        assert.deepEqual(disk.attachment('winmail.dat'), file);
+      withPdf(renderUnpacked(withWinmail([part(['Content-Type: text/plain'], 'x')], file)), (pdfFile) => {
+        assert.deepEqual(pdfFile.attachment('winmail.dat'), file);
       });
   });
 });

@@ -15,11 +15,11 @@ import { localBrowser } from '#test/support/node/formats/render/local-browser.ts
 const HTML = 'text/html; charset=utf-8';
 
 async function printToPdf(
-  mail: Buffer,
+  message: Buffer,
   print: PrintPages = localBrowser(),
   changes: Partial<PdfRequest> = {},
 ): Promise<{ pdf: Buffer; fallbackReason: string | null }> {
-  const result = await createMailPrinter(print)(pdfRequest(mail, changes));
+  const result = await createMailPrinter(print)(pdfRequest(message, changes));
   if (!('chunks' in result)) return assert.fail('refused');
   const pdf = Buffer.concat([...result.chunks].map((piece) => Uint8Array.from(piece)));
   return { pdf, fallbackReason: result.fallbackReason };
@@ -34,19 +34,23 @@ describe('a message that Chromium prints', () => {
     const { pdf, fallbackReason } = await printToPdf(htmlMail('Your results', html));
     assert.equal(fallbackReason, null);
     assert.doesNotMatch(pdf.toString('latin1'), /Samarkand|laboratory|elsewhere/);
-    withPdf(pdf, (disk) => {
-      disk.check();
-      const text = disk.text();
+    withPdf(pdf, (pdfFile) => {
+      pdfFile.check();
+      const text = pdfFile.text();
       for (const word of ['Findings', 'laboratory', 'Samarkand', 'Dr. Ada Sender', 'Reply', 'a link']) {
         assert.ok(text.includes(word), `${word}\n${text}`);
       }
       assert.match(text, /\[1\]\s+https:\/\/elsewhere\.example\/x/);
-      const structure = disk.run('pdfinfo', ['-struct-text', disk.path]).out;
+      const structure = pdfFile.run('pdfinfo', ['-struct-text', pdfFile.path]).out;
       assert.match(structure, /H2[\s\S]*Findings/);
       assert.match(structure, /TD[\s\S]*Samarkand/);
       assert.match(structure, /Figure/);
-      assert.deepEqual(disk.attachments(), ['Image.gif', 'Image.png'], 'the displayed image is not attached');
-      const links = disk.links().map(({ text, url }) => [text, url]);
+      assert.deepEqual(
+        pdfFile.attachments(),
+        ['Image.gif', 'Image.png'],
+        'the displayed image is not attached',
+      );
+      const links = pdfFile.links().map(({ text, url }) => [text, url]);
       assert.deepEqual(links, [
         ['a link', 'https://elsewhere.example/x'],
         ['[1]', 'https://elsewhere.example/x'],
@@ -69,15 +73,15 @@ describe('a message that Chromium prints', () => {
     ]) {
       const { pdf, fallbackReason } = await printToPdf(htmlMail('Seen', html));
       assert.equal(fallbackReason, null);
-      withPdf(pdf, (disk) => {
+      withPdf(pdf, (pdfFile) => {
         assert.match(
-          disk.run('pdfinfo', [disk.path]).out,
+          pdfFile.run('pdfinfo', [pdfFile.path]).out,
           new RegExp(`Pages: +${pages}\\n`),
           html.slice(0, 80),
         );
-        if (html.includes('thread')) assert.match(disk.text(), /first words of this thread/);
+        if (html.includes('thread')) assert.match(pdfFile.text(), /first words of this thread/);
         // An image that is too wide would shrink everything.
-        const { out } = disk.run('pdftotext', ['-bbox', '-f', '2', '-l', '2', disk.path, '-']);
+        const { out } = pdfFile.run('pdftotext', ['-bbox', '-f', '2', '-l', '2', pdfFile.path, '-']);
         const small = /yMin="([\d.]+)" xMax="[\d.]+" yMax="([\d.]+)">small</.exec(out);
         if (small !== null)
           assert.ok(Number(small[2]) - Number(small[1]) > 10, 'the text is not scaled down');
@@ -106,12 +110,12 @@ describe('a message that Chromium prints', () => {
         <a href="javascript:acted()">press</a><p style="background:url(${serverUrl}l)">After</p></body></html>`;
       const { pdf, fallbackReason } = await printToPdf(textMail('Hostile', html, HTML));
       assert.equal(fallbackReason, null);
-      withPdf(pdf, (disk) => {
-        const text = disk.text();
+      withPdf(pdf, (pdfFile) => {
+        const text = pdfFile.text();
         assert.match(text, /Before[\s\S]*After/);
         assert.doesNotMatch(text, /acted|root:/);
         assert.doesNotMatch(
-          disk.decryptedSource(),
+          pdfFile.decryptedSource(),
           /\/JavaScript|\/JS |\/Launch|\/GoToR|\/SubmitForm|\/OpenAction|\/AA /,
         );
       });
@@ -125,9 +129,9 @@ describe('a message that Chromium prints', () => {
     const { pdf } = await printToPdf(
       textMail('Wide', `<div style="width:1000px;text-align:right">far right</div>`, HTML),
     );
-    withPdf(pdf, (disk) => {
+    withPdf(pdf, (pdfFile) => {
       const box = /xMin="([\d.]+)"[^>]*xMax="([\d.]+)"[^>]*>right</.exec(
-        disk.run('pdftotext', ['-bbox', disk.path, '-']).out,
+        pdfFile.run('pdftotext', ['-bbox', pdfFile.path, '-']).out,
       );
       assert.ok(box && Number(box[2]) < 400 && Number(box[2]) > 300, String(box));
     });
@@ -135,7 +139,7 @@ describe('a message that Chromium prints', () => {
 });
 
 describe('the built-in renderer takes over', () => {
-  const MAIL = textMail('Letter', '<p>The text of the letter</p>', HTML);
+  const MESSAGE = textMail('Letter', '<p>The text of the letter</p>', HTML);
   const failWithFullQueue: PrintPages = () =>
     Promise.resolve({ kind: 'failed', reason: 'too many messages waiting for the browser' });
   for (const [name, print, problem] of [
@@ -146,9 +150,9 @@ describe('the built-in renderer takes over', () => {
     ['the render queue is full', failWithFullQueue, /too many/],
   ] as const) {
     it(`when ${name}, and the reason is reported`, async () => {
-      const result = await printToPdf(MAIL, print);
+      const result = await printToPdf(MESSAGE, print);
       assert.match(result.fallbackReason ?? '', problem);
-      withPdf(result.pdf, (disk) => assert.match(disk.text(), /The text of the letter/));
+      withPdf(result.pdf, (pdfFile) => assert.match(pdfFile.text(), /The text of the letter/));
     });
   }
 

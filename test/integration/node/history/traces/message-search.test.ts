@@ -23,7 +23,7 @@ import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { append, isOurs, traceMessage, traceRejection } from '#test/support/node/history/tracked-messages.ts';
 
 const NOW = Date.now();
-const ALL: ListRequest = { search: '', state: null, before: null, limit: 50, rejected: 'include' };
+const UNFILTERED: ListRequest = { search: '', state: null, before: null, limit: 50, rejected: 'include' };
 const RECORDS = { find: async () => [], testDraft: async () => undefined };
 
 describe('the message search', () => {
@@ -88,8 +88,12 @@ describe('the message search', () => {
   async function searchAll(request: Partial<ListRequest>, source = traces): Promise<string[]> {
     const found: string[] = [];
     for (let before: string | null = null; ; ) {
-      const { rows, rejections = [], next } = await listMessages(source, { ...ALL, ...request, before });
-      assert.ok(rows.length + rejections.length <= (request.limit ?? ALL.limit));
+      const {
+        rows,
+        rejections = [],
+        next,
+      } = await listMessages(source, { ...UNFILTERED, ...request, before });
+      assert.ok(rows.length + rejections.length <= (request.limit ?? UNFILTERED.limit));
       const page = [...rows, ...rejections].sort((a, b) =>
         request.order ? a.atMs - b.atMs : b.atMs - a.atMs,
       );
@@ -136,7 +140,7 @@ describe('the message search', () => {
         'nurse@clinic.example': 'clear',
       });
     const page = (search: string) =>
-      listMessages(scopeTraces('borough.example'), { ...ALL, search, limit: 1 });
+      listMessages(scopeTraces('borough.example'), { ...UNFILTERED, search, limit: 1 });
     assert.deepEqual(await page('nurse@clinic.example'), await page('nobody@clinic.example'));
     assert.equal(
       (await searchAll({ search: 'clerk@borough', limit: 2 }, scopeTraces('borough.example'))).length,
@@ -169,7 +173,7 @@ describe('the message search', () => {
       matchesVisible: () => false,
       visibleRejection: () => null,
     });
-    const { rows, stoppedAtMs = 0 } = await listMessages(nothingVisible, ALL);
+    const { rows, stoppedAtMs = 0 } = await listMessages(nothingVisible, UNFILTERED);
     assert.deepEqual(rows, []);
     assert.ok(stoppedAtMs > NOW + count - 1_100 && stoppedAtMs < NOW + count);
   });
@@ -301,9 +305,9 @@ describe('the message search', () => {
       traceRejected(firstJournals, 'patient@p.example');
     }
     const town = scopeTraces('town.example');
-    const probe = await listMessages(town, { ...ALL, search: 'patient', limit: 1 });
+    const probe = await listMessages(town, { ...UNFILTERED, search: 'patient', limit: 1 });
     assert.deepEqual(probe, { rows: [], rejections: [], next: null, silent: [] });
-    assert.equal((await listMessages(town, { ...ALL, limit: 1 })).rows[0]?.spoolId, 'own');
+    assert.equal((await listMessages(town, { ...UNFILTERED, limit: 1 })).rows[0]?.spoolId, 'own');
   });
 
   it("finds an organisation's mail on a gateway of an earlier version, or says why it cannot", async () => {

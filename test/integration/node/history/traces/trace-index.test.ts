@@ -24,7 +24,7 @@ import {
   writeJournals,
 } from '#test/support/node/history/trace-fixture.ts';
 
-const ALL: TraceSearch = { search: '', state: null, before: null, limit: 10 };
+const UNFILTERED: TraceSearch = { search: '', state: null, before: null, limit: 10 };
 const silentLog = pino({ level: 'silent' });
 
 describe('the trace index', () => {
@@ -42,12 +42,12 @@ describe('the trace index', () => {
     await rm(layout.root, { recursive: true, force: true });
   });
   const findSpoolIds = async (overrides: Partial<TraceSearch>): Promise<string[]> =>
-    (await index.find({ ...ALL, ...overrides })).moments.map(spoolIdFromTimeKey);
+    (await index.find({ ...UNFILTERED, ...overrides })).moments.map(spoolIdFromTimeKey);
   async function findAllPages(overrides: Partial<TraceSearch>): Promise<string[]> {
     const listed: string[] = [];
     let before: string | null = null;
     do {
-      const page: TraceMatches = await index.find({ ...ALL, ...overrides, before });
+      const page: TraceMatches = await index.find({ ...UNFILTERED, ...overrides, before });
       listed.push(...page.moments.map(spoolIdFromTimeKey));
       before = page.next;
     } while (before !== null);
@@ -74,7 +74,7 @@ describe('the trace index', () => {
 
   it('lists messages newest first, a page at a time', async () => {
     assert.deepEqual(await findSpoolIds({}), [WAITING_ID, QUARANTINED_ID, MAIL_ID]);
-    const first = await index.find({ ...ALL, limit: 2 });
+    const first = await index.find({ ...UNFILTERED, limit: 2 });
     assert.deepEqual(await findSpoolIds({ before: first.next as never, limit: 2 }), [MAIL_ID]);
   });
 
@@ -147,7 +147,7 @@ describe('the trace index', () => {
   it('finds every message of which a copy was sent unencrypted, for any reason', () => {
     const isFound = (...kinds: ProtectionKind[]): boolean =>
       matchesSearch(
-        { ...ALL, left: 'unencrypted' },
+        { ...UNFILTERED, left: 'unencrypted' },
         MAIL_ID,
         new Set(kinds.map((kind) => toTerm('left', kind))),
       );
@@ -188,10 +188,10 @@ describe('the trace index', () => {
   });
 
   it('returns the full trace of one message', async () => {
-    const mail = await readTrace(MAIL_ID);
-    assert.equal(mail?.state, 'sent');
-    assert.equal(mail?.session?.tls, 'TLSv1.3 TLS_AES_256_GCM_SHA384');
-    const lea = mail?.decision?.recipients.find((r) => r.recipient === 'lea@liberty.example');
+    const trace = await readTrace(MAIL_ID);
+    assert.equal(trace?.state, 'sent');
+    assert.equal(trace?.session?.tls, 'TLSv1.3 TLS_AES_256_GCM_SHA384');
+    const lea = trace?.decision?.recipients.find((r) => r.recipient === 'lea@liberty.example');
     assert.deepEqual(
       lea?.copies[0]?.attempts.map((attempt) => attempt.outcome),
       ['deferred', 'delivered'],

@@ -18,7 +18,7 @@ import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 
-const MAIL = 'From: a@example.org\r\nSubject: folded\r\n subject\r\n\r\nhello\r\n';
+const MESSAGE = 'From: a@example.org\r\nSubject: folded\r\n subject\r\n\r\nhello\r\n';
 
 describe('the mailbox', () => {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
@@ -40,22 +40,22 @@ describe('the mailbox', () => {
   });
 
   it('lists messages newest first, and returns them byte for byte', async () => {
-    await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: MAIL });
-    await submit(port, { from: '', to: ['c@elsewhere.example'], mail: MAIL.replace('folded', 'second') });
+    await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: MESSAGE });
+    await submit(port, { from: '', to: ['c@elsewhere.example'], mail: MESSAGE.replace('folded', 'second') });
     const [second, first] = await ipc.call<StoredMessage[]>('list', {});
     assert.equal(first?.sender, 'a@example.org');
     assert.deepEqual(first?.recipients, ['b@elsewhere.example']);
     assert.equal(first?.subject, 'folded subject');
     assert.equal(second?.sender, null);
     const { raw } = await ipc.call<{ raw: Uint8Array }>('get', { id: first?.id });
-    assert.equal(Buffer.from(raw).toString(), MAIL);
+    assert.equal(Buffer.from(raw).toString(), MESSAGE);
     const emptyTrustStore = { caCertificates: [], openPgpKeys: [] };
-    const reading = await ipc.call<{ text: string }>('open', { id: first?.id, trustStore: emptyTrustStore });
-    assert.equal(reading.text, 'hello\n');
+    const content = await ipc.call<{ text: string }>('open', { id: first?.id, trustStore: emptyTrustStore });
+    assert.equal(content.text, 'hello\n');
   });
 
   it('sanitises HTML, inlines its images, and lists only real attachments', async () => {
-    const mail = await new MailComposer({
+    const message = await new MailComposer({
       html: '<p onclick="x()">Hi</p><script>x()</script><img src="cid:logo"><img src="https://tracker.example/a">',
       attachments: [
         { cid: 'logo', filename: 'logo.png', content: 'logo' },
@@ -64,7 +64,7 @@ describe('the mailbox', () => {
     })
       .compile()
       .build();
-    await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: mail.toString() });
+    await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: message.toString() });
     const [newest] = await ipc.call<StoredMessage[]>('list', {});
     const request = { id: newest?.id, trustStore: { caCertificates: [], openPgpKeys: [] } };
     const { hasHtml, attachments } = await ipc.call('open', request);
@@ -81,10 +81,10 @@ describe('the mailbox', () => {
 
   it('does not label a readable message as encrypted because of its attachment', async () => {
     const attachments = [{ filename: 'message.pdf', content: '%PDF-1.7 /Encrypt' }];
-    const mail = await new MailComposer({ text: 'Readable', html: 'Readable', attachments })
+    const message = await new MailComposer({ text: 'Readable', html: 'Readable', attachments })
       .compile()
       .build();
-    await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: mail.toString() });
+    await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: message.toString() });
     const [newest] = await ipc.call<StoredMessage[]>('list', {});
     assert.equal(newest?.protection, 'clear');
     assert.equal(newest?.kind, 'message');

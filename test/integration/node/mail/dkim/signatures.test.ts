@@ -73,8 +73,8 @@ async function signChunks(chunks: Iterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat([...(await signOrSealCopy(copy, signing, ports)).chunks]);
 }
 
-const verifyDkim = async (mail: Buffer): Promise<string[]> =>
-  (await dkimVerify(mail, { resolver, strict: true })).results.map(({ status }) => status.result);
+const verifyDkim = async (message: Buffer): Promise<string[]> =>
+  (await dkimVerify(message, { resolver, strict: true })).results.map(({ status }) => status.result);
 
 const BODIES: Readonly<Record<string, string | null>> = {
   'no body and no empty line': null,
@@ -89,14 +89,14 @@ const BODIES: Readonly<Record<string, string | null>> = {
 };
 
 describe('a DKIM signature', () => {
-  for (const [what, body] of Object.entries(BODIES))
-    it(`verifies for a message with ${what}`, async () => {
+  for (const [name, body] of Object.entries(BODIES))
+    it(`verifies for a message with ${name}`, async () => {
       const fields = `From: A <a@${DOMAIN}>\r\nSubject: x\r\n`;
-      const mail = await signChunks([Buffer.from(fields + (body === null ? '' : `\r\n${body}`))]);
-      assert.deepEqual(await verifyDkim(mail), BOTH_PASS);
+      const message = await signChunks([Buffer.from(fields + (body === null ? '' : `\r\n${body}`))]);
+      assert.deepEqual(await verifyDkim(message), BOTH_PASS);
       assert.ok(
-        mail.toString().endsWith(fields + (body === null ? '' : `\r\n${body}`)),
-        'the mail has changed',
+        message.toString().endsWith(fields + (body === null ? '' : `\r\n${body}`)),
+        'the message has changed',
       );
     });
 
@@ -106,8 +106,8 @@ describe('a DKIM signature', () => {
       `(x (y@z)) <a@${DOMAIN}>`,
       `"a@laptop" <a@${DOMAIN}> (\\) b@c)`,
     ]) {
-      const mail = await signChunks([Buffer.from(`From: ${from}\r\n\r\nHello\r\n`)]);
-      assert.equal(mail.toString().match(/^DKIM-Signature: .* d=example\.org;/gm)?.length, 2, from);
+      const message = await signChunks([Buffer.from(`From: ${from}\r\n\r\nHello\r\n`)]);
+      assert.equal(message.toString().match(/^DKIM-Signature: .* d=example\.org;/gm)?.length, 2, from);
     }
     const foreign = Buffer.from(`From: a@other.example (a@${DOMAIN})\r\n\r\nHello\r\n`);
     assert.deepEqual(await signChunks([foreign]), foreign);
@@ -117,15 +117,15 @@ describe('a DKIM signature', () => {
     const to = Array.from({ length: 100 }, (_, n) => `someone-${n}@partner.example`).join(',');
     const fields = `From: A <a@${DOMAIN}>\r\nTo: ${to}\r\nSubject: x\r\n`;
     const text = '<td>cell</td>'.repeat(1000);
-    const mail = await signChunks([Buffer.from(`${fields}\r\n${text}\r\n`)]);
+    const message = await signChunks([Buffer.from(`${fields}\r\n${text}\r\n`)]);
     assert.ok(
-      mail
+      message
         .toString()
         .split('\r\n')
         .every(({ length }) => length <= 998),
     );
-    assert.deepEqual(await verifyDkim(mail), BOTH_PASS);
-    const [shown] = readByPython([mail]);
+    assert.deepEqual(await verifyDkim(message), BOTH_PASS);
+    const [shown] = readByPython([message]);
     assert.equal(shown?.texts.join('').trimEnd(), text);
     assert.equal(shown?.fields.To.join().replace(/\s/g, ''), to);
   });
@@ -133,8 +133,8 @@ describe('a DKIM signature', () => {
   it('verifies for messages of any shape, in chunks of any size', async () => {
     for (let seed = 1; seed <= 150; seed += 1) {
       const { pieces, text } = mailPartsIn(seed, DOMAIN);
-      const mail = await signChunks(pieces);
-      assert.deepEqual(await verifyDkim(mail), BOTH_PASS, `seed ${seed}: ${JSON.stringify(text)}`);
+      const message = await signChunks(pieces);
+      assert.deepEqual(await verifyDkim(message), BOTH_PASS, `seed ${seed}: ${JSON.stringify(text)}`);
     }
   });
 
@@ -142,14 +142,14 @@ describe('a DKIM signature', () => {
     const existingSignature =
       'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
     const part = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGr\u00fc\u00dfe\r\n';
-    const mail = Buffer.from(`${existingSignature}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);
+    const message = Buffer.from(`${existingSignature}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);
     const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
-    const copy = { header, chunks: [mail], writtenBy: { domain: DOMAIN }, untouched: true } as const;
+    const copy = { header, chunks: [message], writtenBy: { domain: DOMAIN }, untouched: true } as const;
     const finished = await signOrSealCopy(copy, signing, ports);
-    const signedMail = Buffer.concat([...finished.chunks]);
-    assert.ok(signedMail.subarray(-mail.length).equals(mail), signedMail.toString());
+    const signedMessage = Buffer.concat([...finished.chunks]);
+    assert.ok(signedMessage.subarray(-message.length).equals(message), signedMessage.toString());
     assert.equal(finished.header.envelope.body, '8BITMIME');
-    assert.equal((await verifyDkim(signedMail)).filter((verdict) => verdict === 'pass').length, 2);
+    assert.equal((await verifyDkim(signedMessage)).filter((verdict) => verdict === 'pass').length, 2);
   });
 });
 
@@ -214,15 +214,16 @@ describe('hiding internal hosts', () => {
     `received: from pc7.corp (10.0.7.7; x) by mail.corp; ${date} (mail.corp)\r\n`;
   const hidden = `Received: by gateway.example.org with ESMTP id g.1.A;\r\n\t${date}\r\nReceived: by internal.invalid;\r\n\t${date}\r\n`;
   const rest = `From: a@${DOMAIN}\r\n\r\nReceived: from the body\r\n`;
-  const finishMessage = async (mail: string, overrides: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
+  const finishMessage = async (message: string, overrides: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
     Buffer.concat([
-      ...(await signOrSealCopy({ header, chunks: [Buffer.from(mail)], ...overrides }, signing, ports)).chunks,
+      ...(await signOrSealCopy({ header, chunks: [Buffer.from(message)], ...overrides }, signing, ports))
+        .chunks,
     ]);
 
   it('keeps the number and dates of the hops, and a valid signature', async () => {
-    const mail = await finishMessage(internal + rest, { writtenBy: { domain: DOMAIN } });
-    assert.ok(mail.toString().endsWith(hidden + rest), mail.toString());
-    assert.deepEqual(await verifyDkim(mail), BOTH_PASS);
+    const message = await finishMessage(internal + rest, { writtenBy: { domain: DOMAIN } });
+    assert.ok(message.toString().endsWith(hidden + rest), message.toString());
+    assert.deepEqual(await verifyDkim(message), BOTH_PASS);
   });
 
   it('keeps the external hops of a forwarded message', async () => {

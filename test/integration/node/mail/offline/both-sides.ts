@@ -26,12 +26,12 @@ export function bothSides(pair: CutPair) {
   const pairWith = (recipient: string) => ({ sender: SENDER, recipient });
   const current = async (side: Side, recipient: string) =>
     currentPassword(await readPair(pair[side].ledger, pairWith(recipient)), pair.voter.nowMs());
-  const textOf = (side: Side, recipient: string, version: number) =>
+  const readPassword = (side: Side, recipient: string, version: number) =>
     pair[side].pdfKeys.pdfPassword({ stream: pdfPairStream(SENDER, recipient), version });
 
   return {
     current,
-    textOf,
+    readPassword,
     caughtUp: async (side: Side) =>
       pair[side].feed.waitForPosition((await pair[side].ledger.head()).position),
     /** The id of the key that signs a user's message, or null. */
@@ -50,7 +50,7 @@ export function bothSides(pair: CutPair) {
       const created = await ensurePassword(pair[side], POLICY, pairWith(recipient), 'spool', meta());
       assert.equal(created.kind, 'done');
       const { version } = created.password;
-      return { version, text: await textOf(side, recipient, version), sentAtMs: pair.voter.nowMs() };
+      return { version, text: await readPassword(side, recipient, version), sentAtMs: pair.voter.nowMs() };
     },
     async choose(side: Side, recipient: string, password: string) {
       const input = { password, origin: 'chosen', spoolId: '' } as const;

@@ -101,8 +101,8 @@ async function isolateStandby(): Promise<void> {
 }
 
 /** Merges, with an interruption after the first write. Returns the voter's alerts about this merge. */
-async function healAndListAlerts(mails: readonly object[] = []) {
-  const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
+async function healAndListAlerts(tracedMessages: readonly object[] = []) {
+  const traces = { handleQuery: async () => ({ sources: [{ of: null, mails: tracedMessages }] }) };
   const conflicts = watchOfflineConflicts({ ...pair.voter, queue: queueOn('voter'), traces });
   const earlier = conflicts.alerts().map(({ facts }) => facts.name);
   await pair.heal(1);
@@ -115,7 +115,7 @@ async function healAndListAlerts(mails: readonly object[] = []) {
 
 const conflictKinds = (alerts: Awaited<ReturnType<typeof healAndListAlerts>>) =>
   alerts.map(({ facts }) => facts.context);
-const refusedAs = (code: string) => (error: { messageCode?: { code: string } }) =>
+const rejectedWith = (code: string) => (error: { messageCode?: { code: string } }) =>
   error.messageCode?.code === `refused.offline.${code}`;
 
 describe('PDF passwords on a gateway without a majority', () => {
@@ -327,8 +327,8 @@ describe('waiting messages without a majority', () => {
     await healAndListAlerts();
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
     const sent: object[] = [];
-    const mails = [{ spoolId, parts: { decided, sent } }];
-    const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
+    const tracedMessages = [{ spoolId, parts: { decided, sent } }];
+    const traces = { handleQuery: async () => ({ sources: [{ of: null, mails: tracedMessages }] }) };
     let nowMs = pair.voter.nowMs();
     const deps = { ...pair.voter, queue: queueOn('voter'), traces, nowMs: () => nowMs };
     const conflicts = watchOfflineConflicts(deps);
@@ -426,12 +426,12 @@ describe('a gateway without a majority', () => {
     });
     await assert.rejects(
       webmailService(deps).resetPassword({ address: recipient }, asActor()),
-      refusedAs('webmailReset'),
+      rejectedWith('webmailReset'),
     );
     const password = { id: 'hanna', passwordHash: '', mustChange: false };
     await assert.rejects(
       createOperatorsService(deps).setPassword(password, asActor()),
-      refusedAs('operatorPassword'),
+      rejectedWith('operatorPassword'),
     );
     const voided = { type: 'PdfPasswordVoided', by: 'operator', at: 1 } as const;
     const batch = [toNewEvent(pdfPairDecider, pdfPairStream(SENDER, recipient), voided, asActor(), 0)];
@@ -458,7 +458,7 @@ describe('a gateway without a majority', () => {
     for (const kind of ['access-external-account', 'release-held-mail'] as const)
       await assert.rejects(
         withApproval(webDeps('standby'), { kind, about: {} }, asActor(), assert.fail),
-        refusedAs('approvalWaits'),
+        rejectedWith('approvalWaits'),
       );
     await healAndListAlerts();
     await setPolicy([]);
@@ -472,11 +472,11 @@ describe('a gateway without a majority', () => {
     pair.real.advance(LIMIT_MS);
     const request = { ...pairWith(recipient), number: version };
     for (const action of ['show', 'resendNotice', 'unlock'] as const)
-      await assert.rejects(pdfServiceOn('standby')[action](request, asActor()), refusedAs('ended'));
+      await assert.rejects(pdfServiceOn('standby')[action](request, asActor()), rejectedWith('ended'));
     for (const action of ['skip-rule', 'bounce', 'delete'] as const)
       await assert.rejects(
         queueOn('standby').act({ location: 'quarantine', action, id: message.id }, asActor()),
-        refusedAs('ended'),
+        rejectedWith('ended'),
       );
     assert.ok(message.isOn('standby'));
     assert.equal(isBeingReleased(pair.standby.layout, message.id), false);

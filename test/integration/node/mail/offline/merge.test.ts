@@ -143,7 +143,7 @@ describe('PDF passwords made offline', () => {
     }
     await heal();
     assert.equal((await sides.pdf('standby', recipient)).text, online.text);
-    assert.equal(await sides.textOf('voter', recipient, offline.version), offline.text);
+    assert.equal(await sides.readPassword('voter', recipient, offline.version), offline.text);
     assert.equal(await sides.signIn('voter', recipient, offline, online.text), 'wrong');
     assert.equal(await sides.signIn('voter', recipient, offline, offline.text), 'authenticated');
     assert.equal(await sides.signIn('voter', recipient, online, offline.text), 'wrong');
@@ -239,7 +239,9 @@ describe('PDF passwords made offline', () => {
     await heal();
     await sides.erase('seven@partner.example');
     assert.deepEqual(await pair.voter.ledger.vault.names('data-key/partner/seven'), []);
-    await assert.rejects(sides.textOf('standby', 'seven@partner.example', version), { code: 'no-such-key' });
+    await assert.rejects(sides.readPassword('standby', 'seven@partner.example', version), {
+      code: 'no-such-key',
+    });
   });
 });
 
@@ -325,7 +327,7 @@ describe('a merge', () => {
     assert.equal(knowsGus(), false);
     await sides.choose('standby', 'seen@partner.example', 'Seven green boats 42');
     assert.equal((await pair.standby.journal.status()).changes, 2);
-    assert.equal(await sides.textOf('standby', 'stuck@partner.example', first.version), first.text);
+    assert.equal(await sides.readPassword('standby', 'stuck@partner.example', first.version), first.text);
     await heal();
     await pair.restartStandby();
     assert.equal((await pair.standby.journal.status()).changes, 0);

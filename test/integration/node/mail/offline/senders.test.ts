@@ -1,5 +1,5 @@
 /**
- * What senders request in a subject while there is no majority, and what they are told after the merge. Of the pair,
+ * What senders request in a subject while there is no majority, and the notices that they get after the merge. Of the pair,
  * the voter keeps the majority and the standby is cut off.
  */
 import assert from 'node:assert/strict';
@@ -143,7 +143,7 @@ describe('a mobile number given offline', () => {
     assert.deepEqual(await listNotified(), []);
   });
 
-  it('neither replaces a different number nor brings back a removed one, and its sender is told', async () => {
+  it('neither replaces a different number nor brings back a removed one, and its sender is notified', async () => {
     await storeNumberOn('voter', 'four@partner.example', NUMBERS[0], OTHER_SENDER);
     await sides.caughtUp('standby');
     await pair.cut();

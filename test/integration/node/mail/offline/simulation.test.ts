@@ -51,7 +51,7 @@ async function simulate(seed: number): Promise<void> {
     const pdf = await sides.pdf(side, address).catch(nullIfErased);
     if (!pdf) return assert.ok(unseenErasures.has(address));
     const isUsable = async (checkedSide: Side) =>
-      (await sides.textOf(checkedSide, address, pdf.version).catch(nullIfErased)) === pdf.text;
+      (await sides.readPassword(checkedSide, address, pdf.version).catch(nullIfErased)) === pdf.text;
     issued.push({ address, fate: getFate(side, address), isUsable });
   }
 

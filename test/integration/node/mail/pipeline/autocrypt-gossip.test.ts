@@ -16,7 +16,7 @@ const ENCRYPT = [
 const createRuleSet = (...actions: object[]): object => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
-const buildMail = (fields: string, from = alice): string =>
+const buildMessage = (fields: string, from = alice): string =>
   `From: ${from}\nTo: ${bob}\n${fields}Subject: plans\n\nhello\n`;
 
 let stage: SendingStage;
@@ -29,7 +29,7 @@ before(async () => {
     await stage.trust(partner.run(['--export']));
   }
   await stage.publish(createRuleSet(...ENCRYPT));
-  await stage.send(buildMail('', colleague), [bob], colleague); // Creates the colleague's key.
+  await stage.send(buildMessage('', colleague), [bob], colleague); // Creates the colleague's key.
 });
 after(async () => {
   for (const partner of partners.values()) partner.remove();
@@ -38,13 +38,13 @@ after(async () => {
 
 /** The keys that `reader` finds inside the encryption, by address. */
 async function readGossip(
-  mail: string,
+  message: string,
   recipients: readonly string[],
   reader = bob,
   ruleSet = createRuleSet(...ENCRYPT),
 ): Promise<Map<string, Buffer>> {
   await stage.publish(ruleSet);
-  const { mails } = await stage.send(mail, recipients);
+  const { mails } = await stage.send(message, recipients);
   const sent = mails.find(({ to }) => to === reader)?.bytes.toString() ?? assert.fail('nothing was sent');
   assert.doesNotMatch(sent, /gossip/i);
   const [armour = ''] = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(sent) ?? [];
@@ -61,7 +61,7 @@ async function readGossip(
 
 describe('Autocrypt-Gossip', () => {
   it('lets one recipient encrypt to another', async () => {
-    const keys = await readGossip(buildMail('Cc: Carol <Carol@Other.Example>\n'), [bob, carol]);
+    const keys = await readGossip(buildMessage('Cc: Carol <Carol@Other.Example>\n'), [bob, carol]);
     assert.deepEqual([...keys.keys()], [bob, carol]);
     partners.get(bob)!.run(['--import'], keys.get(carol));
     const encrypt = ['--trust-model', 'always', '--armor', '--encrypt', '--recipient', carol];
@@ -71,39 +71,39 @@ describe('Autocrypt-Gossip', () => {
 
   it('has the existing keys of colleagues in Cc or Reply-To, who are not in the envelope', async () => {
     for (const name of ['Cc', 'Reply-To']) {
-      const keys = await readGossip(buildMail(`${name}: ${colleague}, keyless@example.org\n`), [bob]);
+      const keys = await readGossip(buildMessage(`${name}: ${colleague}, keyless@example.org\n`), [bob]);
       assert.deepEqual([...keys.keys()], [colleague]);
     }
     assert.equal(stage.models.users.findEnrolled('keyless@example.org'), null);
   });
 
   it('reveals no Bcc recipient', async () => {
-    const mail = buildMail(`Cc: ${carol}\nBcc: ${bccRecipient}, ${colleague}\n`);
-    assert.deepEqual([...(await readGossip(mail, [bob, carol, bccRecipient])).keys()], [bob, carol]);
-    assert.equal((await readGossip(mail, [bob, carol, bccRecipient], bccRecipient)).size, 0);
+    const message = buildMessage(`Cc: ${carol}\nBcc: ${bccRecipient}, ${colleague}\n`);
+    assert.deepEqual([...(await readGossip(message, [bob, carol, bccRecipient])).keys()], [bob, carol]);
+    assert.equal((await readGossip(message, [bob, carol, bccRecipient], bccRecipient)).size, 0);
   });
 
   it('reveals no recipient whom a rule has removed from the header', async () => {
     const ruleSet = createRuleSet(...ENCRYPT, { do: 'deleteHeader', name: 'Cc' });
-    const keys = await readGossip(buildMail(`Cc: ${carol}, ${colleague}\n`), [bob, carol], bob, ruleSet);
+    const keys = await readGossip(buildMessage(`Cc: ${carol}, ${colleague}\n`), [bob, carol], bob, ruleSet);
     assert.deepEqual([...keys.keys()], [bob]);
   });
 
   it('is omitted for a single recipient', async () => {
-    assert.equal((await readGossip(buildMail(''), [bob])).size, 0);
+    assert.equal((await readGossip(buildMessage(''), [bob])).size, 0);
   });
 
   it('is omitted if the header lists more than 20 recipients', async () => {
     const list = Array.from({ length: 19 }, (_, i) => `member${i}@other.example`).join(',\n ');
-    assert.equal((await readGossip(buildMail(`Cc: ${carol}, ${list}\n`), [bob, carol])).size, 0);
+    assert.equal((await readGossip(buildMessage(`Cc: ${carol}, ${list}\n`), [bob, carol])).size, 0);
   });
 
   it('is omitted if the rule set disables Autocrypt, or a rule deletes that field', async () => {
-    const mail = buildMail(`Cc: ${carol}\nAutocrypt: addr=${alice}; keydata=AAAA\n`);
+    const message = buildMessage(`Cc: ${carol}\nAutocrypt: addr=${alice}; keydata=AAAA\n`);
     for (const ruleSet of [
       { ...createRuleSet(...ENCRYPT), autocrypt: false },
       createRuleSet(...ENCRYPT, { do: 'deleteHeader', name: 'Autocrypt' }),
     ])
-      assert.equal((await readGossip(mail, [bob, carol], bob, ruleSet)).size, 0);
+      assert.equal((await readGossip(message, [bob, carol], bob, ruleSet)).size, 0);
   });
 });

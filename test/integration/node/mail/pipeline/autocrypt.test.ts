@@ -32,20 +32,20 @@ after(async () => {
   await stage?.stop();
 });
 
-async function sendAndReceive(mail: string): Promise<Buffer> {
-  const { mails } = await stage.send(mail, [bob]);
+async function sendAndReceive(message: string): Promise<Buffer> {
+  const { mails } = await stage.send(message, [bob]);
   return mails[0]?.bytes ?? assert.fail('nothing was sent');
 }
-const getAutocryptField = (mail: Buffer): string | null => {
-  const parsed = parseMime(toOctets(mail));
+const getAutocryptField = (message: Buffer): string | null => {
+  const parsed = parseMime(toOctets(message));
   assert.ok(parsed.kind === 'continue');
   return firstValue(parsed.value.header, 'autocrypt');
 };
 
 describe('the Autocrypt field', () => {
   it('carries the key that replies are encrypted to, from the first message on', async () => {
-    const mail = firstMessage;
-    const key = mustRun('sq', ['autocrypt', 'decode'], mail);
+    const message = firstMessage;
+    const key = mustRun('sq', ['autocrypt', 'decode'], message);
     gpg.mustRun(['--import'], key);
     const packets = gpg.mustRun(['--list-packets'], key).toString();
     assert.deepEqual(packets.match(/^:[a-zA-Z ]+packet/gm), [
@@ -55,9 +55,9 @@ describe('the Autocrypt field', () => {
       ':public sub key packet',
       ':signature packet',
     ]);
-    const message = gpg.mustRun(['--encrypt', '--recipient', alice], 'a reply');
+    const encryptedReply = gpg.mustRun(['--encrypt', '--recipient', alice], 'a reply');
     const decrypted = await decryptOpenPgp({
-      message,
+      message: encryptedReply,
       ownKeys: listOwnOpenPgpKeys(stage.models, alice),
       keys: stage.gateway.ports.keys,
       findSigners: async () => [],
@@ -66,7 +66,7 @@ describe('the Autocrypt field', () => {
     });
     assert.equal(decrypted.kind === 'opened' && Buffer.from(decrypted.content).toString(), 'a reply');
     assert.ok(
-      mail
+      message
         .toString()
         .split('\r\n')
         .every((line) => line.length <= 78),

@@ -16,12 +16,12 @@ import {
   buildMessage,
   clearSigned,
   dora,
+  type MessageSummary,
   multipart,
   type OpeningStage,
   openingStage,
   pgpEncrypted,
   pkcs7,
-  type ReadMail,
 } from './opening-stage.ts';
 
 const SECRET = 'We offer 4711 €';
@@ -52,24 +52,25 @@ const encryptSmime = (entity: string, signer?: string, cipher = '-aes-256-gcm'):
   pkcs7(stage.cmsEncrypt(signer ? pkcs7(stage.cmsSign(entity, undefined, signer)) : entity, [cipher]));
 const asGmail = (block: string): string =>
   `<div dir="ltr">${block.replace(/\w{30}/g, '$&<wbr>').replaceAll('\n', '<br>')}</div>`;
-const read = (entity: string, fields?: string): Promise<ReadMail> => stage.read(buildMessage(entity, fields));
+const read = (entity: string, fields?: string): Promise<MessageSummary> =>
+  stage.read(buildMessage(entity, fields));
 
 /** What a client that joins all parts shows. */
-const getVisibleText = ({ parts }: ReadMail): string =>
+const getVisibleText = ({ parts }: MessageSummary): string =>
   parts
     .filter(({ type, name }) => type === 'text/html' || (type === 'text/plain' && name === ''))
     .map((part) => part.text)
     .join('\n');
 
-function assertAttached(mail: ReadMail, name = 'decrypted-message.txt'): void {
-  const partsWithSecret = mail.parts.filter((part) => part.text.includes(SECRET));
+function assertAttached(message: MessageSummary, name = 'decrypted-message.txt'): void {
+  const partsWithSecret = message.parts.filter((part) => part.text.includes(SECRET));
   assert.deepEqual(
     partsWithSecret.map((part) => [part.type, part.name]),
     [[INERT_TYPE, name]],
-    mail.report,
+    message.report,
   );
-  assert.match(mail.statusLine, /encryption=opened;.*converted=attached/);
-  assert.doesNotMatch(mail.statusLine, /signature=(?:valid|gateway)/);
+  assert.match(message.statusLine, /encryption=opened;.*converted=attached/);
+  assert.doesNotMatch(message.statusLine, /signature=(?:valid|gateway)/);
 }
 
 const FORMS: Readonly<Record<string, (signer?: string) => string>> = {
@@ -109,23 +110,23 @@ const FORMS: Readonly<Record<string, (signer?: string) => string>> = {
 describe('content that is encrypted beside other content', () => {
   for (const [name, build] of Object.entries(FORMS)) {
     it(`is attached if nobody signed it: ${name}`, async () => {
-      const mail = await read(build());
-      assertAttached(mail);
-      assert.match(getVisibleText(mail), /External sender/);
-      assert.doesNotMatch(getVisibleText(mail), /<a |PGP MESSAGE/);
-      assert.match(mail.report, /^Part of the message was encrypted\./);
+      const message = await read(build());
+      assertAttached(message);
+      assert.match(getVisibleText(message), /External sender/);
+      assert.doesNotMatch(getVisibleText(message), /<a |PGP MESSAGE/);
+      assert.match(message.report, /^Part of the message was encrypted\./);
     });
 
     it(`is shown first, above a separator, if the sender signed it: ${name}`, async () => {
-      const mail = await read(build(bob));
+      const message = await read(build(bob));
       assert.match(
-        getVisibleText(mail),
+        getVisibleText(message),
         /^We offer 4711 €\s+----- End of the encrypted and signed text.*External sender/s,
       );
-      assert.doesNotMatch(getVisibleText(mail), /<a |PGP MESSAGE/);
-      assert.equal(mail.status, 'decrypted-not-verified');
-      assert.equal(mail.subject, '[only partly encrypted, only partly signed] plans');
-      assert.doesNotMatch(mail.report, /tampering/);
+      assert.doesNotMatch(getVisibleText(message), /<a |PGP MESSAGE/);
+      assert.equal(message.status, 'decrypted-not-verified');
+      assert.equal(message.subject, '[only partly encrypted, only partly signed] plans');
+      assert.doesNotMatch(message.report, /tampering/);
     });
   }
 
@@ -157,12 +158,12 @@ describe('content that is encrypted beside other content', () => {
 
   it('is shown without a signature only if everything beside it is an encrypted file', async () => {
     const file = base64Part('application/octet-stream; name=offer.txt.pgp', encryptPgp('Please reply'));
-    const mail = await read(multipartMixed(text(armouredSecret()), file));
-    assert.deepEqual(mail.parts, [
+    const message = await read(multipartMixed(text(armouredSecret()), file));
+    assert.deepEqual(message.parts, [
       { type: 'text/plain', name: '', text: SECRET },
       { type: INERT_TYPE, name: 'offer.txt', text: 'Please reply' },
     ]);
-    assert.doesNotMatch(mail.statusLine, /converted=/);
+    assert.doesNotMatch(message.statusLine, /converted=/);
     for (const other of [LOGO, text('Please reply'), text(encryptPgp('Please reply').toString())])
       assertAttached(await read(multipartMixed(text(armouredSecret()), file, other)));
     assertAttached(
@@ -172,9 +173,12 @@ describe('content that is encrypted beside other content', () => {
 
   it('is cut out of HTML exactly, even if it is written as references', async () => {
     const block = armouredSecret().trim().replaceAll('\n', '&#10;').replaceAll('-', '&#45;');
-    const mail = await read(html(`<pre>Hello&#10;${block}&#10;Regards</pre>`));
-    assertAttached(mail);
-    assert.match(getVisibleText(mail), /Hello&#10;\[encrypted text moved by the mail gateway\]&#10;Regards/);
+    const message = await read(html(`<pre>Hello&#10;${block}&#10;Regards</pre>`));
+    assertAttached(message);
+    assert.match(
+      getVisibleText(message),
+      /Hello&#10;\[encrypted text moved by the mail gateway\]&#10;Regards/,
+    );
   });
 
   it('does not remove text that stands between stray armour lines', async () => {
@@ -188,9 +192,9 @@ describe('content that is encrypted beside other content', () => {
   });
 
   it('is attached beside a ciphertext that the sender did sign', async () => {
-    const mail = await read(text(`${encryptPgp('Please reply', bob)}${armouredSecret()}`));
-    assertAttached(mail, 'decrypted-message-2.txt');
-    assert.match(getVisibleText(mail), /^Please reply/);
+    const message = await read(text(`${encryptPgp('Please reply', bob)}${armouredSecret()}`));
+    assertAttached(message, 'decrypted-message-2.txt');
+    assert.match(getVisibleText(message), /^Please reply/);
   });
 
   it('is announced at the top of the body, in the language of the reader', async () => {
@@ -208,23 +212,23 @@ describe('content that is encrypted beside other content', () => {
   });
 
   it('is reported as possibly altered only if it lacks integrity protection, not if the HTML around it was disarmed', async () => {
-    const openingText = async (entity: string): Promise<string> => {
+    const readFirstText = async (entity: string): Promise<string> => {
       const { octets, entity: root } = withConversionNotice((await read(entity)).version, 'en');
       const [body = assert.fail()] = findOpeningTexts(octets, root);
       return decodeTextPart(octets, body) ?? '';
     };
     const signed = multipartMixed(BANNER, encryptSmime(text(SECRET), bob));
-    const mail = await read(signed);
-    assert.equal((await openingText(signed)).trim(), SECRET);
+    const message = await read(signed);
+    assert.equal((await readFirstText(signed)).trim(), SECRET);
     assert.match(
-      getVisibleText(mail),
+      getVisibleText(message),
       /End of the encrypted and signed text.*disabled any links.*External sender/s,
     );
-    assert.match(mail.statusLine, /converted=disarmed/);
-    assert.match(mail.report, /around the encrypted text/);
-    assert.doesNotMatch(mail.report, /altered in transit/);
+    assert.match(message.statusLine, /converted=disarmed/);
+    assert.match(message.report, /around the encrypted text/);
+    assert.doesNotMatch(message.report, /altered in transit/);
     assert.match(
-      await openingText(multipartMixed(BANNER, encryptSmime(text(SECRET)))),
+      await readFirstText(multipartMixed(BANNER, encryptSmime(text(SECRET)))),
       /around the encrypted text/,
     );
     const unauthenticated = encryptSmime(
@@ -232,7 +236,7 @@ describe('content that is encrypted beside other content', () => {
       undefined,
       '-aes256',
     );
-    assert.match(await openingText(multipartMixed(BANNER, unauthenticated)), /altered in transit/);
+    assert.match(await readFirstText(multipartMixed(BANNER, unauthenticated)), /altered in transit/);
   });
 
   it('keeps its hidden subject, its HTML and its files, and the logo beside it', async () => {
@@ -246,21 +250,24 @@ describe('content that is encrypted beside other content', () => {
       multipartRelated(html('<img src="cid:logo@x">'), LOGO),
       base64Part('application/pdf; name=bill.pdf', Buffer.from('x')),
     ];
-    const mail = await read(multipartMixed(...surroundingParts, encryptSmime(content)));
-    assert.equal(String(mail.files['decrypted-message.txt']), `\ufeffMerger\r\n\r\n${SECRET}`);
+    const message = await read(multipartMixed(...surroundingParts, encryptSmime(content)));
+    assert.equal(String(message.files['decrypted-message.txt']), `\ufeffMerger\r\n\r\n${SECRET}`);
     assert.match(
-      String(mail.files['decrypted-message.html']),
+      String(message.files['decrypted-message.html']),
       /^\ufeff<meta [^>]*default-src 'none'.*Merger.*<a href/s,
     );
     assert.deepEqual(
-      mail.parts.slice(-2).map(({ name, type }) => [name, type]),
+      message.parts.slice(-2).map(({ name, type }) => [name, type]),
       [
         ['a.pdf', 'application/pdf'],
         ['b.csv', INERT_TYPE],
       ],
     );
-    assert.match(mail.report, /attached: decrypted-message\.txt, decrypted-message\.html, a\.pdf, b\.csv\./);
-    assert.match(getVisibleText(mail), /<img src="cid:logo@x">/);
+    assert.match(
+      message.report,
+      /attached: decrypted-message\.txt, decrypted-message\.html, a\.pdf, b\.csv\./,
+    );
+    assert.match(getVisibleText(message), /<img src="cid:logo@x">/);
     const signed = getVisibleText(
       await read(multipartMixed(...surroundingParts, encryptSmime(content, bob))),
     );
@@ -302,10 +309,10 @@ describe('content that is encrypted beside other content', () => {
       ['--armor', '--symmetric', '--passphrase', 'x', '--pinentry-mode', 'loopback'],
       'x',
     );
-    const mail = await read(text(`${armouredSecret()}Alice wrote:\n${foreign}`));
-    assert.match(String(mail.files['decrypted-message.txt']), /4711/);
-    assert.equal(getVisibleText(mail).match(/BEGIN PGP/g)?.length, 1);
-    assert.equal(mail.subject, '[a part could not be decrypted] plans');
+    const message = await read(text(`${armouredSecret()}Alice wrote:\n${foreign}`));
+    assert.match(String(message.files['decrypted-message.txt']), /4711/);
+    assert.equal(getVisibleText(message).match(/BEGIN PGP/g)?.length, 1);
+    assert.equal(message.subject, '[a part could not be decrypted] plans');
   });
 });
 
@@ -320,26 +327,26 @@ describe('armour that a reply quotes in a blockquote', () => {
 
   it('stays encrypted below an encrypted reply', async () => {
     const reply = armouredSecret(bob);
-    const mail = await read(withQuotation(reply, asGmail(reply)));
-    assert.ok(getVisibleText(mail).includes(SECRET));
-    assert.ok(mail.parts.every((part) => !part.text.includes('Earlier text')));
-    assert.doesNotMatch(mail.statusLine, /converted=attached|left=|signature=valid/);
+    const message = await read(withQuotation(reply, asGmail(reply)));
+    assert.ok(getVisibleText(message).includes(SECRET));
+    assert.ok(message.parts.every((part) => !part.text.includes('Earlier text')));
+    assert.doesNotMatch(message.statusLine, /converted=attached|left=|signature=valid/);
   });
 
   it('does not make a plain reply count as encrypted', async () => {
-    const mail = await read(withQuotation('Thanks.', '<p>Thanks.</p>'));
-    assert.equal(mail.subject, 'plans');
-    assert.ok(mail.parts.every((part) => !part.text.includes('Earlier text')));
+    const message = await read(withQuotation('Thanks.', '<p>Thanks.</p>'));
+    assert.equal(message.subject, 'plans');
+    assert.ok(message.parts.every((part) => !part.text.includes('Earlier text')));
   });
 
   it('does not hide a reply below it', async () => {
-    const mail = await read(
+    const message = await read(
       html(
         `<blockquote>${asGmail(encryptPgp('Earlier text').toString())}</blockquote>${asGmail(armouredSecret(bob))}`,
       ),
     );
-    assert.ok(getVisibleText(mail).includes(SECRET));
-    assert.doesNotMatch(mail.statusLine, /converted=attached|signature=valid/);
+    assert.ok(getVisibleText(message).includes(SECRET));
+    assert.doesNotMatch(message.statusLine, /converted=attached|signature=valid/);
   });
 });
 
@@ -377,9 +384,9 @@ describe('armour that is the only visible content', () => {
   };
   for (const [name, layOut] of Object.entries(layouts)) {
     it(`is a wholly encrypted message: ${name}`, async () => {
-      const mail = await read(layOut(armouredSecret(bob)));
-      assert.deepEqual(mail.parts, [{ type: 'text/plain', name: '', text: SECRET }], mail.report);
-      assert.equal(mail.status, 'decrypted-verified');
+      const message = await read(layOut(armouredSecret(bob)));
+      assert.deepEqual(message.parts, [{ type: 'text/plain', name: '', text: SECRET }], message.report);
+      assert.equal(message.status, 'decrypted-verified');
     });
   }
 });
@@ -411,11 +418,11 @@ describe('HTML around the ciphertext', () => {
           join(html(open), part, html(close)),
         );
         for (const entity of [...messages, html(`Hello${open}${close}${block}${open}`)]) {
-          const mail = await read(entity);
-          if (signer) assert.ok(getVisibleText(mail).startsWith(SECRET), entity);
-          else assertAttached(mail);
-          assert.doesNotMatch(getVisibleText(mail), ACTIVE_CONTENT);
-          for (const { header } of walkEntities(mail.version.entity))
+          const message = await read(entity);
+          if (signer) assert.ok(getVisibleText(message).startsWith(SECRET), entity);
+          else assertAttached(message);
+          assert.doesNotMatch(getVisibleText(message), ACTIVE_CONTENT);
+          for (const { header } of walkEntities(message.version.entity))
             assert.equal(firstValue(header, 'content-id') ?? firstValue(header, 'content-location'), null);
         }
       }
@@ -423,9 +430,9 @@ describe('HTML around the ciphertext', () => {
   });
 
   it('does not cause armour in an attribute to be decrypted', async () => {
-    const mail = await read(html(`<img src="http://evil.example/\n${armouredSecret()}">`));
-    assert.equal(mail.status, 'not-opened');
-    assert.equal(mail.version.isUnwrapped, false);
+    const message = await read(html(`<img src="http://evil.example/\n${armouredSecret()}">`));
+    assert.equal(message.status, 'not-opened');
+    assert.equal(message.version.isUnwrapped, false);
   });
 
   it('keeps even signed plaintext out of the body if it cannot be disarmed', async () => {
@@ -450,9 +457,9 @@ describe('HTML around the ciphertext', () => {
   });
 
   it('cannot reach plaintext that is nested in a signed part, which becomes an attachment', async () => {
-    const message = text(`From: ${bob}\r\n${encryptSmime(text(SECRET))}`, 'message/rfc822');
+    const attachedMessage = text(`From: ${bob}\r\n${encryptSmime(text(SECRET))}`, 'message/rfc822');
     assertAttached(
-      await read(multipartMixed(BANNER, pkcs7(stage.cmsSign(message)))),
+      await read(multipartMixed(BANNER, pkcs7(stage.cmsSign(attachedMessage)))),
       'decrypted-message.eml',
     );
     assertAttached(
@@ -462,34 +469,34 @@ describe('HTML around the ciphertext', () => {
 
   it('is disarmed in attached plaintext that may have been altered', async () => {
     const page = html('<a href="http://evil.example/">Offer</a>');
-    const mail = await read(multipartMixed(text('footer'), encryptSmime(page, undefined, '-aes256')));
-    assert.match(String(mail.files['decrypted-message.html']), /Offer.*evil\[\.\]example/);
-    assert.doesNotMatch(String(mail.files['decrypted-message.html']), /<a /);
+    const message = await read(multipartMixed(text('footer'), encryptSmime(page, undefined, '-aes256')));
+    assert.match(String(message.files['decrypted-message.html']), /Offer.*evil\[\.\]example/);
+    assert.doesNotMatch(String(message.files['decrypted-message.html']), /<a /);
   });
 
   it('does not release OpenPGP without integrity protection', async () => {
     const block = stage.gpg(['--armor', '--rfc2440', '--cipher-algo', 'AES', '--encrypt'], SECRET).toString();
-    const mail = await read(html(`Hello${asGmail(block)}`));
-    assert.equal(mail.status, 'not-opened');
-    assert.equal(mail.version.isUnwrapped, false);
+    const message = await read(html(`Hello${asGmail(block)}`));
+    assert.equal(message.status, 'not-opened');
+    assert.equal(message.version.isUnwrapped, false);
   });
 });
 
 it('a decrypted file that a client would display or quote gets an inert content type', async () => {
   for (const name of ['a.txt', 'a.html', 'a.png', 'a.eml']) {
-    const mail = await read(
+    const message = await read(
       multipartMixed(BANNER, base64Part(`application/octet-stream; name=${name}.pgp`, encryptPgp(SECRET))),
     );
-    assert.deepEqual(mail.parts.at(-1), { type: INERT_TYPE, name, text: SECRET });
-    assert.match(getVisibleText(mail), /<a href/, 'the body needs no disarming');
+    assert.deepEqual(message.parts.at(-1), { type: INERT_TYPE, name, text: SECRET });
+    assert.match(getVisibleText(message), /<a href/, 'the body needs no disarming');
   }
 });
 
 it('the text of an encrypted winmail.dat beside other content is attached, not shown', async () => {
   const winmail = stage.gpg(['--encrypt'], simpleTnef('We offer 4711', []));
-  const mail = await read(
+  const message = await read(
     multipartMixed(BANNER, base64Part('application/octet-stream; name=winmail.dat.pgp', winmail)),
   );
-  assert.match(String(mail.files['decrypted-message.txt']), /4711/);
-  assert.doesNotMatch(getVisibleText(mail), /4711/);
+  assert.match(String(message.files['decrypted-message.txt']), /4711/);
+  assert.doesNotMatch(getVisibleText(message), /4711/);
 });

@@ -16,16 +16,16 @@ const dora = 'dora@partner.example';
 const createRuleSet = (...actions: object[]) => ({
   rules: [{ name: 'all', when: { always: true }, passes: [{ actions }] }],
 });
-const mailFrom = (from: string, to: string, content: string): string =>
+const buildMessage = (from: string, to: string, content: string): string =>
   `From: ${from}\nTo: ${to}\nSubject: Hello\nMIME-Version: 1.0\n${content}`;
-const toCrlfBytes = (mail: string): Buffer => Buffer.from(mail.replace(/\r?\n/g, '\r\n'));
+const toCrlfBytes = (message: string): Buffer => Buffer.from(message.replace(/\r?\n/g, '\r\n'));
 
 let sending: SendingStage;
-let opening: OpeningStage;
+let receiving: OpeningStage;
 let partner: OpensslPartner;
 const gpg = new Gnupg('gpg');
 before(async () => {
-  [sending, opening] = await Promise.all([sendingStage(), openingStage()]);
+  [sending, receiving] = await Promise.all([sendingStage(), openingStage()]);
   partner = opensslPartner(bob);
   await sending.importCertificate(partner.certificate);
   const curves = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];
@@ -34,7 +34,7 @@ before(async () => {
 after(async () => {
   gpg.close();
   partner?.remove();
-  opening?.remove();
+  receiving?.remove();
   await sending?.stop();
 });
 
@@ -46,14 +46,14 @@ function signedParts(entity: Buffer): unknown[][] {
 }
 
 const sendAndReceive = async (content: string, to: string): Promise<Buffer> => {
-  const latin1 = toCrlfBytes(mailFrom(alice, to, content)).toString('latin1');
+  const latin1 = toCrlfBytes(buildMessage(alice, to, content)).toString('latin1');
   const { mails } = await sending.send(latin1, [to]);
   return mails[0]?.bytes ?? assert.fail('nothing was sent');
 };
 
 for (const [name, content] of Object.entries(CLIENT_MESSAGES))
   describe(name, () => {
-    const expected = partsByPython(toCrlfBytes(mailFrom(alice, bob, content)));
+    const expected = partsByPython(toCrlfBytes(buildMessage(alice, bob, content)));
 
     it('is intact when it is signed', async () => {
       await sending.publish(createRuleSet({ do: 'sign' }));
@@ -74,25 +74,25 @@ for (const [name, content] of Object.entries(CLIENT_MESSAGES))
     });
 
     it('is intact after the gateway has decrypted it', async () => {
-      const der = opening
+      const der = receiving
         .cmsEncrypt(toCrlfBytes(content), ['-aes-256-gcm'])
         .toString('base64')
         .replace(/.{76}/g, '$&\n');
       const type = 'application/pkcs7-mime; smime-type=authEnveloped-data; name=smime.p7m';
-      const read = await opening.read(
-        mailFrom(bob, alice, `Content-Type: ${type}\nContent-Transfer-Encoding: base64\n\n${der}\n`),
+      const received = await receiving.read(
+        buildMessage(bob, alice, `Content-Type: ${type}\nContent-Transfer-Encoding: base64\n\n${der}\n`),
       );
-      assert.equal(read.version.verdict.encryption, 'opened');
-      assert.deepEqual(partsByPython(concatChunks(read.version.octets.chunks())), expected);
+      assert.equal(received.version.verdict.encryption, 'opened');
+      assert.deepEqual(partsByPython(concatChunks(received.version.octets.chunks())), expected);
     });
 
     it('shows its text, its meeting and its forwarded message in a PDF', () => {
-      const mail = toCrlfBytes(mailFrom(alice, bob, content));
-      withPdf(renderPdf(mail, unpackForPdf(pdfRequest(mail))), (disk) => {
-        disk.check();
-        assert.match(disk.text(), /Hello Bob/);
-        if (content.includes('calendar')) assert.match(disk.text(), /Plan für 2027/);
-        if (content.includes('rfc822')) assert.match(disk.text(), /Old letter/);
+      const message = toCrlfBytes(buildMessage(alice, bob, content));
+      withPdf(renderPdf(message, unpackForPdf(pdfRequest(message))), (pdfFile) => {
+        pdfFile.check();
+        assert.match(pdfFile.text(), /Hello Bob/);
+        if (content.includes('calendar')) assert.match(pdfFile.text(), /Plan für 2027/);
+        if (content.includes('rfc822')) assert.match(pdfFile.text(), /Old letter/);
       });
     });
   });

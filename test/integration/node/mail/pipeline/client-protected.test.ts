@@ -39,7 +39,7 @@ after(async () => {
 
 const headerArgs = ['-from', alice, '-to', bob, '-subject', 'own'];
 const HEADER = `From: ${alice}\r\nTo: ${bob}\r\nSubject: own\r\nMIME-Version: 1.0\r\n`;
-const removeSmimeType = (mail: string): string => mail.replace(/;\s*smime-type=[\w-]+/, '');
+const removeSmimeType = (message: string): string => message.replace(/;\s*smime-type=[\w-]+/, '');
 const runGnupgArmoured = (...args: string[]): string =>
   gnupg
     .mustRun(['--armor', ...args], 'the secret plan\r\n')
@@ -65,22 +65,22 @@ const signInClient = (...options: string[]): string =>
 const pgpMime = (): string =>
   `${HEADER}Content-Type: multipart/encrypted; protocol="application/pgp-encrypted"; boundary=b\r\n\r\n--b\r\nContent-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n\r\n--b\r\nContent-Type: application/octet-stream\r\n\r\n${runGnupgArmoured('--encrypt', '-r', bob)}\r\n--b--\r\n`;
 
-async function sendAndReceive(mail: string): Promise<string> {
-  const { mails } = await stage.send(mail, [bob]);
+async function sendAndReceive(message: string): Promise<string> {
+  const { mails } = await stage.send(message, [bob]);
   assert.equal(mails.length, 1);
   return mails[0]!.bytes.toString('latin1');
 }
 
 /** From another user, because Alice's messages would carry an Autocrypt field once she had an OpenPGP key. */
-async function sendToGil(mail: string): Promise<Buffer> {
+async function sendToGil(message: string): Promise<Buffer> {
   const carol = 'carol@example.org';
-  const { mails } = await stage.send(mail.replace(`From: ${alice}`, `From: ${carol}`), [gil], carol);
+  const { mails } = await stage.send(message.replace(`From: ${alice}`, `From: ${carol}`), [gil], carol);
   assert.equal(mails.length, 1);
   return mails[0]!.bytes;
 }
 
-function decryptAs(reader: OpensslPartner, mail: string): string {
-  reader.file('in.eml', Buffer.from(mail, 'latin1'));
+function decryptAs(reader: OpensslPartner, message: string): string {
+  reader.file('in.eml', Buffer.from(message, 'latin1'));
   return reader
     .run(['cms', '-decrypt', '-in', 'in.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'])
     .toString('latin1');
@@ -92,8 +92,8 @@ describe('an outgoing message', () => {
       'S/MIME': encryptInClient(),
       'S/MIME without its type': removeSmimeType(encryptInClient()),
     };
-    for (const [name, mail] of Object.entries(forms)) {
-      const text = await sendAndReceive(mail);
+    for (const [name, message] of Object.entries(forms)) {
+      const text = await sendAndReceive(message);
       assert.match(text, /^Content-Type: multipart\/signed/m, name);
       assert.ok(!text.includes('smime-type=enveloped-data') || name === 'S/MIME', name);
     }
@@ -101,7 +101,7 @@ describe('an outgoing message', () => {
 
   it('gets no signature around it when its sender has encrypted it with OpenPGP', async () => {
     const inline = `${HEADER}Content-Type: text/plain\r\n\r\n${runGnupgArmoured('--encrypt', '-r', bob)}`;
-    for (const mail of [pgpMime(), inline]) assert.equal(await sendAndReceive(mail), mail);
+    for (const message of [pgpMime(), inline]) assert.equal(await sendAndReceive(message), message);
   });
 
   it('is encrypted, and not signed again, when its sender has signed it', async () => {
@@ -111,8 +111,8 @@ describe('an outgoing message', () => {
       'opaque without its type': removeSmimeType(signInClient('-nodetach')),
       'inline PGP': `${HEADER}Content-Type: text/plain\r\n\r\n${runGnupgArmoured('--clearsign')}`,
     };
-    for (const [name, mail] of Object.entries(forms)) {
-      const decrypted = decryptAs(partner, await sendAndReceive(mail));
+    for (const [name, message] of Object.entries(forms)) {
+      const decrypted = decryptAs(partner, await sendAndReceive(message));
       if (name === 'inline PGP') assert.match(decrypted, /BEGIN PGP SIGNED MESSAGE/);
       else {
         partner.file('signed.eml', Buffer.from(decrypted, 'latin1'));
@@ -146,8 +146,8 @@ describe('an outgoing message', () => {
       opaque: signInClient('-nodetach'),
       'inline PGP': `${HEADER}Content-Type: text/plain\r\n\r\n${runGnupgArmoured('--clearsign')}`,
     };
-    for (const [name, mail] of Object.entries(forms)) {
-      const { stdout, stderr } = gnupg.run(['--status-fd', '2', '--decrypt'], await sendToGil(mail));
+    for (const [name, message] of Object.entries(forms)) {
+      const { stdout, stderr } = gnupg.run(['--status-fd', '2', '--decrypt'], await sendToGil(message));
       assert.match(stderr.toString(), /^\[GNUPG:\] NEWSIG/m, name);
       assert.match(stdout.toString(), /the secret plan/, name);
       assert.equal(stdout.includes('pkcs7-signature'), name === 'clear', name);
@@ -165,17 +165,17 @@ describe('an outgoing message', () => {
 
   it('is signed again when its sender has signed it with PGP/MIME and it is encrypted with S/MIME', async () => {
     const signature = `Content-Type: application/pgp-signature\r\n\r\n${gnupg.mustRun(['--armor', '--detach-sign'], CONTENT)}`;
-    const mail = `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\r\n\r\n--b\r\n${CONTENT}\r\n--b\r\n${signature}\r\n--b--\r\n`;
+    const message = `${HEADER}Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=b\r\n\r\n--b\r\n${CONTENT}\r\n--b\r\n${signature}\r\n--b--\r\n`;
     const content = partner.run(
       ['cms', '-verify', '-noverify'],
-      decryptAs(partner, await sendAndReceive(mail)),
+      decryptAs(partner, await sendAndReceive(message)),
     );
     assert.match(content.toString(), /the secret plan.*BEGIN PGP SIGNATURE/s);
   });
 
   it('is still encrypted when only a part of its text is', async () => {
-    const mail = `${HEADER}Content-Type: text/plain\r\n\r\nmy comment\r\n${runGnupgArmoured('--encrypt', '-r', bob)}`;
-    assert.ok(!(await sendAndReceive(mail)).includes('my comment'));
+    const message = `${HEADER}Content-Type: text/plain\r\n\r\nmy comment\r\n${runGnupgArmoured('--encrypt', '-r', bob)}`;
+    assert.ok(!(await sendAndReceive(message)).includes('my comment'));
   });
 });
 

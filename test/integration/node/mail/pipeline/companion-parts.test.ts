@@ -5,10 +5,10 @@ import {
   bob,
   buildMessage,
   dora,
+  type MessageSummary,
   multipart,
   type OpeningStage,
   openingStage,
-  type ReadMail,
 } from './opening-stage.ts';
 
 let stage: OpeningStage;
@@ -23,11 +23,11 @@ const filePart = (name: string, content: Buffer, type = 'application/octet-strea
 const encrypt = (content: string, ...args: string[]): Buffer => stage.gpg([...args, '--encrypt'], content);
 const signedBy = (address: string): string[] => ['--sign', '--local-user', address];
 const signedText = (): string => textPart(encrypt('see the offer\n', '--armor', ...signedBy(bob)));
-const readParts = (...parts: string[]): Promise<ReadMail> =>
+const readParts = (...parts: string[]): Promise<MessageSummary> =>
   stage.read(buildMessage(multipart('multipart/mixed', ...parts)));
 
 describe('PGP/MIME that was converted to multipart/mixed', () => {
-  const readConverted = (body: string): Promise<ReadMail> => {
+  const readConverted = (body: string): Promise<MessageSummary> => {
     const entity = `Subject: the real subject\r\nContent-Type: text/plain; protected-headers="v1"\r\n\r\nsecret plans\r\n`;
     return readParts(
       textPart(body),
@@ -37,22 +37,22 @@ describe('PGP/MIME that was converted to multipart/mixed', () => {
   };
 
   it('is decrypted and verified if the only other text is the placeholder of Proton Mail Bridge', async () => {
-    const mail = await readConverted('Empty Message');
-    assert.equal(mail.status, 'decrypted-verified');
-    assert.equal(mail.subject, 'the real subject');
-    assert.equal(mail.text.trim(), 'secret plans');
+    const message = await readConverted('Empty Message');
+    assert.equal(message.status, 'decrypted-verified');
+    assert.equal(message.subject, 'the real subject');
+    assert.equal(message.text.trim(), 'secret plans');
   });
 
   it('keeps any other text, and is then not reported as verified', async () => {
-    const mail = await readConverted('Empty Message\r\nPay to the new account.');
-    assert.equal(mail.status, 'decrypted-not-verified');
-    assert.match(mail.text, /new account/);
+    const message = await readConverted('Empty Message\r\nPay to the new account.');
+    assert.equal(message.status, 'decrypted-not-verified');
+    assert.match(message.text, /new account/);
   });
 });
 
 describe('the text of a message in an encrypted file', () => {
   const PLAINTEXT = 'Grüße aus Köln';
-  const bodyText = ({ parts }: ReadMail): string =>
+  const bodyText = ({ parts }: MessageSummary): string =>
     parts.flatMap((part) => (part.name === '' ? part.text.trim() : [])).join('\n');
 
   it('becomes the body if nothing else is there', async () => {
@@ -63,10 +63,10 @@ describe('the text of a message in an encrypted file', () => {
       filePart('encrypted.asc', armour, 'text/plain'),
       filePart('msg.gpg', encrypt(PLAINTEXT)),
     ])
-      for (const mail of [await readParts(textPart(''), part), await stage.read(buildMessage(part))]) {
-        assert.equal(mail.status, 'decrypted');
-        assert.equal(bodyText(mail), PLAINTEXT);
-        assert.deepEqual(mail.files, {});
+      for (const message of [await readParts(textPart(''), part), await stage.read(buildMessage(part))]) {
+        assert.equal(message.status, 'decrypted');
+        assert.equal(bodyText(message), PLAINTEXT);
+        assert.deepEqual(message.files, {});
       }
   });
 
@@ -76,19 +76,22 @@ describe('the text of a message in an encrypted file', () => {
       textPart('see the offer'),
       filePart('offer.pdf', Buffer.from('%PDF')),
     );
-    const mail = await readParts(textPart(''), filePart('encrypted.asc', encrypt(entity, ...signedBy(bob))));
-    assert.equal(mail.status, 'decrypted-verified');
-    assert.equal(bodyText(mail), 'see the offer');
-    assert.deepEqual(mail.files, { 'offer.pdf': Buffer.from('%PDF') });
+    const message = await readParts(
+      textPart(''),
+      filePart('encrypted.asc', encrypt(entity, ...signedBy(bob))),
+    );
+    assert.equal(message.status, 'decrypted-verified');
+    assert.equal(bodyText(message), 'see the offer');
+    assert.deepEqual(message.files, { 'offer.pdf': Buffer.from('%PDF') });
   });
 
   it('is attached beside other text, so that a reply cannot quote it', async () => {
-    const mail = await readParts(
+    const message = await readParts(
       textPart('Please reply.'),
       filePart('message', encrypt(PLAINTEXT, '--armor')),
     );
-    assert.doesNotMatch(bodyText(mail), /Köln/);
-    assert.ok(mail.files['decrypted-message.txt']?.includes(PLAINTEXT));
+    assert.doesNotMatch(bodyText(message), /Köln/);
+    assert.ok(message.files['decrypted-message.txt']?.includes(PLAINTEXT));
   });
 
   it('stays a file if it has a name of its own', async () => {
@@ -117,24 +120,24 @@ describe('a detached signature beside an encrypted file', () => {
   it('counts for the decrypted file, and is delivered with it', async () => {
     const signature = sign(OFFER);
     for (const type of ['application/pgp-signature', 'application/octet-stream']) {
-      const mail = await withSignature(signature, type);
-      assert.match(mail.report, /^The message was encrypted\. Each part of the message is signed by bob@/);
-      assert.doesNotMatch(mail.report, /not checked/);
-      assert.equal(mail.status, 'decrypted-not-verified');
-      assert.equal(mail.subject, 'plans');
+      const message = await withSignature(signature, type);
+      assert.match(message.report, /^The message was encrypted\. Each part of the message is signed by bob@/);
+      assert.doesNotMatch(message.report, /not checked/);
+      assert.equal(message.status, 'decrypted-not-verified');
+      assert.equal(message.subject, 'plans');
       assert.deepEqual(
-        mail.parts.map(({ name }) => name),
+        message.parts.map(({ name }) => name),
         ['', 'offer.pdf', 'offer.pdf.sig'],
       );
-      assert.deepEqual(mail.files, { 'offer.pdf': Buffer.from(OFFER), 'offer.pdf.sig': signature });
+      assert.deepEqual(message.files, { 'offer.pdf': Buffer.from(OFFER), 'offer.pdf.sig': signature });
     }
   });
 
   it('does not count if it covers other content, or is not the sender’s', async () => {
     for (const signature of [sign('%PDF another offer'), sign(OFFER, dora), Buffer.from('no signature')]) {
-      const mail = await withSignature(signature);
-      assert.match(mail.subject, /only partly signed/);
-      assert.deepEqual(mail.files['offer.pdf.sig'], signature);
+      const message = await withSignature(signature);
+      assert.match(message.subject, /only partly signed/);
+      assert.deepEqual(message.files['offer.pdf.sig'], signature);
     }
   });
 
@@ -151,27 +154,27 @@ describe('a detached signature beside an encrypted file', () => {
 
 describe('the HTML of a PGP Partitioned message', () => {
   const HTML = '<p>see the <a href="https://partner.example/">offer</a>, Grüße</p>';
-  const withHtml = (...args: string[]): Promise<ReadMail> =>
+  const withHtml = (...args: string[]): Promise<MessageSummary> =>
     readParts(signedText(), filePart('PGPexch.htm.pgp', encrypt(HTML, ...args)));
 
   it('becomes the alternative to the text if the sender signed both', async () => {
-    const mail = await withHtml(...signedBy(bob));
+    const message = await withHtml(...signedBy(bob));
     assert.deepEqual(
-      mail.parts.map((part) => [part.type, part.name, part.text.trim()]),
+      message.parts.map((part) => [part.type, part.name, part.text.trim()]),
       [
         ['text/plain', '', 'see the offer'],
         ['text/html', '', HTML],
       ],
     );
-    assert.equal(mail.version.entity.children[0]?.contentType.value, 'multipart/alternative');
-    assert.match(mail.report, /Each part of the message is signed by bob@/);
+    assert.equal(message.version.entity.children[0]?.contentType.value, 'multipart/alternative');
+    assert.match(message.report, /Each part of the message is signed by bob@/);
   });
 
   it('stays a file if the sender did not sign it, so that it cannot replace the signed text', async () => {
     for (const args of [[], signedBy(dora)]) {
-      const mail = await withHtml(...args);
-      assert.deepEqual(mail.files, { 'PGPexch.htm': Buffer.from(HTML) });
-      assert.ok(mail.parts.every(({ type }) => type !== 'text/html'));
+      const message = await withHtml(...args);
+      assert.deepEqual(message.files, { 'PGPexch.htm': Buffer.from(HTML) });
+      assert.ok(message.parts.every(({ type }) => type !== 'text/html'));
     }
   });
 });

@@ -61,24 +61,24 @@ function encryptForAlice(subject: string, headers = ''): string {
     Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der)),
   );
   partner.run(['x509', '-inform', 'DER', '-in', 'alice.der', '-out', 'alice.pem']);
-  const mail = partner.run(
+  const message = partner.run(
     ['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, '-subject', subject, 'alice.pem'],
     inner,
   );
-  return `${headers}${mail.toString('latin1')}`;
+  return `${headers}${message.toString('latin1')}`;
 }
 
-const receiveFromBob = (mail: string, to: readonly string[] = [alice]): Promise<SendResult> =>
-  stage.send(mail, to, bob, 'outside');
-const recipientsOf = ({ mails }: SendResult): string[] => mails.map(({ to }) => to);
+const receiveFromBob = (message: string, to: readonly string[] = [alice]): Promise<SendResult> =>
+  stage.send(message, to, bob, 'outside');
+const listRecipients = ({ mails }: SendResult): string[] => mails.map(({ to }) => to);
 
 describe('a delegate', () => {
   it('gets a decrypted copy that names the absent user, and delivery reports do not name the delegate', async () => {
     await stage.publish(createRuleSet());
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('before'))), [alice]);
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('before'))), [alice]);
     await stage.appointDeputy({ address: alice, deputy: dora });
     const result = await receiveFromBob(encryptForAlice('plan'));
-    assert.deepEqual(recipientsOf(result), [alice, dora]);
+    assert.deepEqual(listRecipients(result), [alice, dora]);
     const [aliceCopy, delegateCopy] = readByPython(result.mails.map(({ bytes }) => bytes));
     assert.deepEqual(aliceCopy?.fields.Subject, ['plan']);
     assert.deepEqual(delegateCopy?.fields.Subject, [`[for ${alice}] plan`]);
@@ -93,10 +93,10 @@ describe('a delegate', () => {
   });
 
   it('gets no extra copy of private mail, of mail addressed to both, or of mail that the gateway cannot decrypt', async () => {
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
       alice,
     ]);
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('both'), [alice, dora])).sort(), [
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('both'), [alice, dora])).sort(), [
       alice,
       dora,
     ]);
@@ -104,12 +104,12 @@ describe('a delegate', () => {
       ['cms', '-encrypt', '-aes256', '-from', bob, '-to', alice, 'cert.pem'],
       inner,
     );
-    assert.deepEqual(recipientsOf(await receiveFromBob(encrypted.toString('latin1'))), [alice]);
+    assert.deepEqual(listRecipients(await receiveFromBob(encrypted.toString('latin1'))), [alice]);
   });
 
   it('gets private mail if so configured', async () => {
     await stage.appointDeputy({ address: alice, deputy: dora, withPrivate: true });
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: Personal\n'))), [
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('p', 'Sensitivity: Personal\n'))), [
       alice,
       dora,
     ]);
@@ -117,8 +117,8 @@ describe('a delegate', () => {
 
   it('is the only recipient if so configured, except of private mail', async () => {
     await stage.appointDeputy({ address: alice, deputy: dora, keepsMail: false });
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('alone'))), [dora]);
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('alone'))), [dora]);
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('p', 'Sensitivity: private\n'))), [
       alice,
     ]);
   });
@@ -146,7 +146,7 @@ describe('a delegate', () => {
     ] as const) {
       await stage.appointDeputy({ address: absent, deputy: emil });
       assert.deepEqual(
-        recipientsOf(await receiveFromBob(unencrypted, [address])),
+        listRecipients(await receiveFromBob(unencrypted, [address])),
         [address, emil],
         `${absent} ${address}`,
       );
@@ -162,7 +162,7 @@ describe('a delegate', () => {
     await execute(ledger, mailDomainDecider, stream, add, meta());
     const clerk = 'clerk@town.example';
     await stage.appointDeputy({ address: alice, deputy: clerk });
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('same organisation'))), [
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('same organisation'))), [
       alice,
       clerk,
     ]);
@@ -171,7 +171,9 @@ describe('a delegate', () => {
     const assign = { type: 'AssignOrganisation', organisation: 'town', at } as const;
     await execute(ledger, mailDomainDecider, stream, assign, meta());
     await stage.refresh();
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('different organisations'))), [alice]);
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('different organisations'))), [
+      alice,
+    ]);
   });
 
   it('receives the message encrypted to their own mail client if the rule says so', async () => {
@@ -188,7 +190,7 @@ describe('a delegate', () => {
       createRuleSet({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }),
     );
     const result = await receiveFromBob(encryptForAlice('closed'));
-    assert.deepEqual(recipientsOf(result), [alice, dora]);
+    assert.deepEqual(listRecipients(result), [alice, dora]);
     client.file('in.eml', result.mails[1]!.bytes);
     const decrypted = client.run([
       'cms',
@@ -207,11 +209,11 @@ describe('a delegate', () => {
     await stage.publish(createRuleSet());
     await stage.appointDeputy({ address: dora, deputy: emil });
     await stage.appointDeputy({ address: emil, deputy: alice });
-    assert.deepEqual(recipientsOf(await receiveFromBob(encryptForAlice('chain'))), [alice, dora, emil]);
+    assert.deepEqual(listRecipients(await receiveFromBob(encryptForAlice('chain'))), [alice, dora, emil]);
     // The appointments last an hour.
     const later = { zone: 'outside', listener: 'outside', receivedAtMs: Date.now() + 3_700_000, tls: null };
     const session = later as unknown as SpoolHeader['session'];
     const result = await stage.send(encryptForAlice('back'), [alice], bob, 'outside', { session });
-    assert.deepEqual(recipientsOf(result), [alice]);
+    assert.deepEqual(listRecipients(result), [alice]);
   });
 });

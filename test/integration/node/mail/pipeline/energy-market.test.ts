@@ -19,7 +19,7 @@ import { meta } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { alice, type SendingStage, type SendResult, sendingStage } from './sending-stage.ts';
 
 const market = 'edi@stadtwerk.example';
-const MAIL = `From: ${alice}\nTo: ${market}\nSubject: MSCONS\nContent-Type: text/plain\n\nUNA:+.? '\n`;
+const MESSAGE = `From: ${alice}\nTo: ${market}\nSubject: MSCONS\nContent-Type: text/plain\n\nUNA:+.? '\n`;
 const createRuleSet = (encrypt: object) => ({
   rules: [
     {
@@ -64,11 +64,14 @@ describe('the energy market profile', () => {
 
   /** Every algorithm and parameter that `openssl cms -cmsout -print` shows in the envelope and the inner signature. */
   function getAlgorithms(result: SendResult): string[] {
-    const [mail] = result.mails;
-    assert.ok(mail, JSON.stringify(result.mail.bounced));
+    const [delivered] = result.mails;
+    assert.ok(delivered, JSON.stringify(result.mail.bounced));
     const print = (message: Buffer): string =>
       partner.run(['cms', '-cmsout', '-print', '-noout'], message).toString();
-    const inside = partner.run(['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'], mail.bytes);
+    const inside = partner.run(
+      ['cms', '-decrypt', '-inkey', 'key.pem', '-recip', 'cert.pem'],
+      delivered.bytes,
+    );
     // The signed attributes between the digest and the signature list our capabilities.
     const signer = print(inside)
       .replace(/^[\s\S]*signerInfos/, '')
@@ -77,7 +80,7 @@ describe('the energy market profile', () => {
       [...text.matchAll(/lgorithm: *([\w-]+) \(|OBJECT +:([a-z][\w-]+)/g)].map(
         ([, first, second]) => first ?? second!,
       );
-    return [...parseAlgorithmNames(print(mail.bytes)), 'signed', ...parseAlgorithmNames(signer)].filter(
+    return [...parseAlgorithmNames(print(delivered.bytes)), 'signed', ...parseAlgorithmNames(signer)].filter(
       (name) => !name.endsWith('Name'),
     );
   }
@@ -87,12 +90,12 @@ describe('the energy market profile', () => {
 
   it('sets the content, key transport and signature algorithms for a whole domain', async () => {
     await chooseProfile('stadtwerk.example', 'energy-market');
-    assert.deepEqual(getAlgorithms(await stage.send(MAIL, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
+    assert.deepEqual(getAlgorithms(await stage.send(MESSAGE, [market])), [...OAEP, 'aes-128-gcm', ...SIGNED]);
   });
 
   it('can be overridden for one address', async () => {
     await chooseProfile(market, 'energy-market-cbc');
-    assert.deepEqual(getAlgorithms(await stage.send(MAIL, [market])), [...OAEP, 'aes-256-cbc', ...SIGNED]);
+    assert.deepEqual(getAlgorithms(await stage.send(MESSAGE, [market])), [...OAEP, 'aes-256-cbc', ...SIGNED]);
   });
 
   it('bounces a message that cannot comply, whatever the rule says', async () => {
@@ -111,7 +114,7 @@ describe('the energy market profile', () => {
       gpg.close();
     }
     const expectBounce = async (): Promise<string> => {
-      const { mails, mail } = await stage.send(MAIL.replaceAll(market, second), [second]);
+      const { mails, mail } = await stage.send(MESSAGE.replaceAll(market, second), [second]);
       assert.deepEqual(mails, []);
       assert.equal(mail.bounced[0]?.failure, 'recipient-key-missing');
       return mail.plans[0]!.reasons.map(formatReason).join('\n');

@@ -53,7 +53,7 @@ async function lookUpKeys(
   };
   const callMain = (async (method: string, params: never) =>
     responders[method]!(params)) as unknown as CallMain;
-  const mail = { spoolId: 'x', messageId: null };
+  const message = { spoolId: 'x', messageId: null };
   if (knownKey)
     await importKeyUpdates(
       { fingerprint: readFingerprint(), address, source: 'Server', files: [serverKey] },
@@ -62,7 +62,7 @@ async function lookUpKeys(
     );
   else
     assert.equal(
-      (await findKeys(new Map([[address, ['openpgp']]]), mail, Date.now(), callMain)).mayHaveChanged,
+      (await findKeys(new Map([[address, ['openpgp']]]), message, Date.now(), callMain)).mayHaveChanged,
       true,
     );
   return reported.flatMap(({ openPgp }) => openPgp);

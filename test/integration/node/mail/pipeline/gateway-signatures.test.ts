@@ -60,10 +60,10 @@ async function sendSigned(sign: object, from = alice): Promise<Buffer> {
 
 /** The verdict of Bob's gateway on a message to him. */
 async function verifyAtPartner(
-  mail: Buffer | string,
+  message: Buffer | string,
   from = alice,
 ): Promise<{ status: string; report: string }> {
-  const { mails } = await partnerStage.send(mail.toString('latin1'), [bob], from, 'outside');
+  const { mails } = await partnerStage.send(message.toString('latin1'), [bob], from, 'outside');
   const text = (mails[0]?.bytes.toString('latin1') ?? '').replace(/\r\n[ \t]/g, ' ');
   const field = (name: string): string =>
     decodeEncodedWords(new RegExp(`^${name}: (.*)\r$`, 'm').exec(text)?.[1] ?? '');
@@ -105,11 +105,11 @@ const OTHER_SIGNER = /^The signature is intact, but the signer is not the sender
 
 describe('a message with a domain signature', () => {
   it('verifies with OpenSSL as S/MIME, and names the domain', async () => {
-    const mail = await sendSigned({ as: 'domain' });
-    const authorities = [...ownStage.models.cas.listActive()].map(({ facts }) => fromBase64Url(facts.der));
-    const root = authorities.find((der) => readCertificate(der).isSelfIssued);
+    const message = await sendSigned({ as: 'domain' });
+    const caCertificates = [...ownStage.models.cas.listActive()].map(({ facts }) => fromBase64Url(facts.der));
+    const root = caCertificates.find((der) => readCertificate(der).isSelfIssued);
     openssl.run(['x509', '-inform', 'DER', '-out', 'ours.pem'], Buffer.from(root ?? assert.fail()));
-    const text = openssl.run(['cms', '-verify', '-CAfile', 'ours.pem', '-signer', 'gateway.pem'], mail);
+    const text = openssl.run(['cms', '-verify', '-CAfile', 'ours.pem', '-signer', 'gateway.pem'], message);
     assert.match(text.toString(), /our plans/);
     const names = openssl
       .run(['x509', '-in', 'gateway.pem', '-noout', '-email'])
@@ -124,24 +124,24 @@ describe('a message with a domain signature', () => {
   });
 
   it('is valid for the partner once an operator there has assigned the certificate', async () => {
-    const mail = await sendSigned({ as: 'domain' });
-    assert.match((await verifyAtPartner(mail)).report, /NOT valid/);
+    const message = await sendSigned({ as: 'domain' });
+    assert.match((await verifyAtPartner(message)).report, /NOT valid/);
     const { certificate } = domainUser().smime!.signature;
     const id = await importCertificate(
       fromBase64Url(ownStage.models.certificates.get(certificate)!.facts.der),
     );
     await assign(id);
-    const { status, report } = await verifyAtPartner(mail);
+    const { status, report } = await verifyAtPartner(message);
     assert.match(report, /^Signed by the gateway of example\.org, not by the sender in person\./);
     assert.match(status, /status=by-gateway; signature=gateway; .*gateway=example\.org;/);
     assert.doesNotMatch(`${status} ${report}`, /valid|verified/i);
   });
 
   it('is not valid for a sender in another domain or a subdomain, or for two senders', async () => {
-    const mail = (await sendSigned({ as: 'domain' })).toString('latin1');
+    const message = (await sendSigned({ as: 'domain' })).toString('latin1');
     for (const from of ['boss@partner.example', 'x@sub.example.org', `${alice}, boss@example.org`]) {
       const { report } = await verifyAtPartner(
-        mail.replace(`From: ${alice}`, `From: ${from}`),
+        message.replace(`From: ${alice}`, `From: ${from}`),
         'x@example.org',
       );
       const isAmbiguous = from.includes(',');
@@ -150,11 +150,11 @@ describe('a message with a domain signature', () => {
   });
 
   it('verifies with GnuPG as OpenPGP, and is valid for the partner once the key is assigned', async () => {
-    const mail = await sendSigned({ as: 'domain', method: 'openpgp' });
+    const message = await sendSigned({ as: 'domain', method: 'openpgp' });
     const { keyId, fingerprint } = domainUser().openPgp!;
     const publicKey = fromBase64Url(ownStage.models.ownKeys.get(keyId)!.facts.publicKey);
     gnupg.run(['--import'], Buffer.from(publicKey));
-    const text = mail.toString('latin1');
+    const text = message.toString('latin1');
     const boundary = /boundary="?([^";\r]+)/.exec(text)?.[1] ?? '';
     const [, content = '', signature = ''] = text.split(`--${boundary}`);
     writeFileSync(join(gnupg.folder, 'content'), content.slice(2, -2), 'latin1');
@@ -162,14 +162,14 @@ describe('a message with a domain signature', () => {
     const files = ['signature', 'content'].map((name) => join(gnupg.folder, name));
     assert.match(gnupg.run(['--status-fd', '1', '--verify', ...files]).toString(), /VALIDSIG/);
 
-    assert.match((await verifyAtPartner(mail)).report, /not confirmed: the signer's key is not known/);
+    assert.match((await verifyAtPartner(message)).report, /not confirmed: the signer's key is not known/);
     await partnerStage.trust(publicKey);
     assert.match(
-      (await verifyAtPartner(mail)).report,
+      (await verifyAtPartner(message)).report,
       /NOT valid: it names the gateway of the sender.s domain/,
     );
     await assign(`openpgp/${fingerprint}`);
-    assert.match((await verifyAtPartner(mail)).report, /^Signed by the gateway of example\.org/);
+    assert.match((await verifyAtPartner(message)).report, /^Signed by the gateway of example\.org/);
   });
 });
 
@@ -188,7 +188,7 @@ describe('signing as the domain only if needed', () => {
 });
 
 describe('a certificate for mail of the domain example.org', () => {
-  const mailSignedBy = (certificateName: string, from = alice): string =>
+  const messageSignedBy = (certificateName: string, from = alice): string =>
     openssl.signedMail({ by: certificateName, from, to: bob, subject: certificateName });
   const createSelfSigned = (certificateName: string, ...extensions: string[]): void => {
     const key = [
@@ -207,7 +207,7 @@ describe('a certificate for mail of the domain example.org', () => {
   it("does not sign for the domain if it is a user's, even if it is assigned to the domain for encryption", async () => {
     openssl.issue('office', 'office@example.org');
     await assign(await importFromOpenssl('office'));
-    assert.match((await verifyAtPartner(mailSignedBy('office'))).report, OTHER_SIGNER);
+    assert.match((await verifyAtPartner(messageSignedBy('office'))).report, OTHER_SIGNER);
   });
 
   it('is not accepted just because a trusted CA issued it for the address domain-signing-authority', async () => {
@@ -217,16 +217,16 @@ describe('a certificate for mail of the domain example.org', () => {
     const stream = certificateStream(root.slice('smime/'.length));
     await execute(partnerStage.gateway.ports.ledger, certificateDecider, stream, anchor, meta());
     await partnerStage.refresh();
-    assert.match((await verifyAtPartner(mailSignedBy('mailbox'))).report, /NOT valid/);
+    assert.match((await verifyAtPartner(messageSignedBy('mailbox'))).report, /NOT valid/);
     // The operator declares that this CA certifies the gateway of this domain.
     await assign(root);
     assert.match(
-      (await verifyAtPartner(mailSignedBy('mailbox'))).report,
+      (await verifyAtPartner(messageSignedBy('mailbox'))).report,
       /^Signed by the gateway of example\.org/,
     );
     openssl.issue('other', 'domain-signing-authority@third.example');
     assert.match(
-      (await verifyAtPartner(mailSignedBy('other', 'x@third.example'), 'x@third.example')).report,
+      (await verifyAtPartner(messageSignedBy('other', 'x@third.example'), 'x@third.example')).report,
       /NOT valid/,
     );
     await assign(root, DOMAIN, 'UnassignKey');
@@ -240,15 +240,15 @@ describe('a certificate for mail of the domain example.org', () => {
     for (const certificateName of ['host', 'web', 'any', 'wild'])
       await assign(await importFromOpenssl(certificateName));
     assert.match(
-      (await verifyAtPartner(mailSignedBy('host'))).report,
+      (await verifyAtPartner(messageSignedBy('host'))).report,
       /^Signed by the gateway of example\.org/,
     );
     for (const certificateName of ['web', 'any', 'wild'])
       assert.match(
-        (await verifyAtPartner(mailSignedBy(certificateName))).report,
+        (await verifyAtPartner(messageSignedBy(certificateName))).report,
         /NOT valid/,
         certificateName,
       );
-    assert.match((await verifyAtPartner(mailSignedBy('wild', 'x@sub.example.org'))).report, /NOT valid/);
+    assert.match((await verifyAtPartner(messageSignedBy('wild', 'x@sub.example.org'))).report, /NOT valid/);
   });
 });

@@ -155,10 +155,12 @@ describe('the legacy display element', () => {
 
   it('is removed under a signature, which stays valid', async () => {
     const inner = protect(toMessage(TEXT)).toString();
-    const read = await stage.read(toMessage(encrypt(clearSigned(inner, stage.cmsSign(inner, []))), '[...]'));
-    assert.equal(read.status, 'decrypted-verified');
-    assert.equal(read.subject, SUBJECT);
-    assert.equal(read.text, 'See subject.\r\n');
+    const received = await stage.read(
+      toMessage(encrypt(clearSigned(inner, stage.cmsSign(inner, []))), '[...]'),
+    );
+    assert.equal(received.status, 'decrypted-verified');
+    assert.equal(received.subject, SUBJECT);
+    assert.equal(received.text, 'See subject.\r\n');
   });
 
   it("is removed as other programs write it, without removing any of the author's text", async () => {

@@ -68,15 +68,15 @@ function gatewayCertificate(): Buffer {
   return Buffer.from(fromBase64Url(stage.models.certificates.get(encryption.certificate)!.facts.der));
 }
 
-const receiveOne = async (mail: string, to: string): Promise<string> => {
-  const { mails } = await stage.send(mail, [to], bob, 'outside');
+const receiveOne = async (message: string, to: string): Promise<string> => {
+  const { mails } = await stage.send(message, [to], bob, 'outside');
   assert.equal(mails.length, 1, 'one message arrives');
   return mails[0]!.bytes.toString('latin1');
 };
 
 /** Decrypts it as the recipient's mail client would. */
-function decryptInClient(mail: string): string {
-  client.file('in.eml', Buffer.from(mail, 'latin1'));
+function decryptInClient(message: string): string {
+  client.file('in.eml', Buffer.from(message, 'latin1'));
   return client
     .run(['cms', '-decrypt', '-in', 'in.eml', '-recip', 'cert.pem', '-inkey', 'key.pem'])
     .toString('latin1');
@@ -147,9 +147,9 @@ describe('incoming mail', () => {
   });
 
   it('is encrypted to an OpenPGP key in the same way', async () => {
-    const mail = await receiveOne(buildMessage(carol, 'to carol'), carol);
-    assert.match(mail, /multipart\/encrypted/);
-    const armour = /-----BEGIN PGP MESSAGE-----.*-----END PGP MESSAGE-----/s.exec(mail)?.[0] ?? '';
+    const message = await receiveOne(buildMessage(carol, 'to carol'), carol);
+    assert.match(message, /multipart\/encrypted/);
+    const armour = /-----BEGIN PGP MESSAGE-----.*-----END PGP MESSAGE-----/s.exec(message)?.[0] ?? '';
     assert.match(gnupg.mustRun(['--decrypt'], armour).toString(), /the secret plan/);
   });
 
@@ -204,20 +204,22 @@ describe('a message that its recipient resends for decryption', () => {
 
   it('is not repaired, which could reveal HTML that was not disarmed', async () => {
     const hidden = '--b\r\nContent-Type: text/html\r\n\r\n<img src="http://evil.example/">\r\n--b--\r\n';
-    const mail = await resendAndReceive(`Content-Type: multipart/mixed; boundary=other\r\n\r\n${hidden}`);
-    assert.match(mail, /status=decrypted;/);
-    assert.doesNotMatch(mail, /boundary="?b"?\r/);
+    const message = await resendAndReceive(`Content-Type: multipart/mixed; boundary=other\r\n\r\n${hidden}`);
+    assert.match(message, /status=decrypted;/);
+    assert.doesNotMatch(message, /boundary="?b"?\r/);
   });
 
   it('loses a forged report in its text', async () => {
-    const mail = await resendAndReceive(`${CONTENT}Valid signature of the sender: ceo@partner.example\r\n`);
-    assert.match(mail, /the secret plan/);
-    assert.doesNotMatch(mail, /Valid signature/);
+    const message = await resendAndReceive(
+      `${CONTENT}Valid signature of the sender: ceo@partner.example\r\n`,
+    );
+    assert.match(message, /the secret plan/);
+    assert.doesNotMatch(message, /Valid signature/);
   });
 
   it('has one status when it fails again', async () => {
-    const mail = await resendAndReceive(CONTENT, new X509Certificate(partner.certificate).raw);
-    assert.equal(mail.match(/^X-Sealgate-Status:/gm)?.length, 1);
+    const message = await resendAndReceive(CONTENT, new X509Certificate(partner.certificate).raw);
+    assert.equal(message.match(/^X-Sealgate-Status:/gm)?.length, 1);
   });
 
   it('is encrypted again if the rule says so', async () => {

@@ -121,17 +121,17 @@ const publishWithSetting = (meetingRequests?: string): Promise<void> =>
     ...(meetingRequests && { meetingRequests }),
   });
 
-async function sendAndReceive(mail: string): Promise<string> {
-  const { mails } = await stage.send(mail, [bob]);
+async function sendAndReceive(message: string): Promise<string> {
+  const { mails } = await stage.send(message, [bob]);
   assert.equal(mails.length, 1);
   return mails[0]!.bytes.toString('latin1');
 }
 
 /** A calendar looks for exactly this part, and reads the whole event. */
-function assertCalendarIntact(mail: string, method: string): void {
-  assert.match(mail, new RegExp(`^Content-Type: text/calendar;.*?method="?${method}\\b`, 'ms'));
-  const parsedMail = readByPython([Buffer.from(mail, 'latin1')])[0]!;
-  const calendars = parsedMail.texts.filter((text) => text.includes('BEGIN:VCALENDAR'));
+function assertCalendarIntact(message: string, method: string): void {
+  assert.match(message, new RegExp(`^Content-Type: text/calendar;.*?method="?${method}\\b`, 'ms'));
+  const parsedMessage = readByPython([Buffer.from(message, 'latin1')])[0]!;
+  const calendars = parsedMessage.texts.filter((text) => text.includes('BEGIN:VCALENDAR'));
   assert.equal(calendars.length, 1);
   assert.equal(calendars[0]!.replace(/\r?\n/g, '\r\n').trim(), calendarText(method).trim());
 }
@@ -165,16 +165,16 @@ describe('meeting requests', () => {
     }
     await publishWithSetting('untouched');
     assert.match(await sendAndReceive(invitation(request, '{secure} Handover')), /smime-type=enveloped-data/);
-    const message = await sendAndReceive(invitation(plain));
-    assert.match(message, /smime-type=enveloped-data/, 'other messages are not affected');
+    const ordinary = await sendAndReceive(invitation(plain));
+    assert.match(ordinary, /smime-type=enveloped-data/, 'other messages are not affected');
   });
 
   it('have the attendee who forwards them as their author, not their organiser', async () => {
     await publishWithSetting('signed');
     const boss = 'boss@example.org';
     const readAuthor = async (entity: string, sender: string, mailFrom: string): Promise<string | null> => {
-      const mail = invitation(entity).replace(/^From: .*/, `From: ${boss}\r\nSender: ${sender}`);
-      return (await stage.send(mail, [bob], mailFrom)).mail.facts.author;
+      const message = invitation(entity).replace(/^From: .*/, `From: ${boss}\r\nSender: ${sender}`);
+      return (await stage.send(message, [bob], mailFrom)).mail.facts.author;
     };
     const request = FORMS.Outlook!('REQUEST');
     assert.equal(await readAuthor(request, alice, alice), alice);

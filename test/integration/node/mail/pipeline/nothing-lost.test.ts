@@ -279,10 +279,10 @@ const PROTECTIONS: Readonly<Record<string, (entity: Buffer) => string>> = {
 /** What a next hop without BINARYMIME receives. */
 async function deliver(version: MessageVersion, isBinary: boolean): Promise<Buffer> {
   const copy = { decrypt: true, verify: { tagSubject: false }, protection: UNPROTECTED, headerEdits: [] };
-  const mail = { facts: { zone: 'outside', commands: new Set() }, header: { spoolId: 'x', session: {} } };
+  const message = { facts: { zone: 'outside', commands: new Set() }, header: { spoolId: 'x', session: {} } };
   const { octets } = await rewriteVersion(
     { version, copy } as unknown as CopyGroup,
-    mail as unknown as PlannedMail,
+    message as unknown as PlannedMail,
     {
       commands: new Set(),
       language: 'en',
@@ -351,7 +351,8 @@ describe('an incoming message', () => {
             /"(?:signed|encrypted-message|pgp-file)"/.test(JSON.stringify(node))
           )
             return;
-          const outline = (all: readonly Part[]): string[] => all.map(({ type, name }) => `${type} ${name}`);
+          const outline = (entities: readonly Part[]): string[] =>
+            entities.map(({ type, name }) => `${type} ${name}`);
           const content = protection === 'clear-signed' ? parts.slice(1, -1) : parts;
           assert.deepEqual(outline(content), outline(getParts(bytes(built.entity))));
         },

@@ -39,10 +39,10 @@ describe('a signature over a broken digest', () => {
   };
   for (const [name, signature] of Object.entries(signers)) {
     it(`is not valid, and ${name} is named`, async () => {
-      const mail = await stage.read(buildMessage(clearSigned(PART, signature())));
-      assert.equal(mail.version.verdict.problem, 'forbidden-algorithm');
-      assert.match(mail.report, new RegExp(`insecure algorithm\\. Weak algorithms: .*${name}`));
-      assert.doesNotMatch(mail.report, DOTTED_OID);
+      const message = await stage.read(buildMessage(clearSigned(PART, signature())));
+      assert.equal(message.version.verdict.problem, 'forbidden-algorithm');
+      assert.match(message.report, new RegExp(`insecure algorithm\\. Weak algorithms: .*${name}`));
+      assert.doesNotMatch(message.report, DOTTED_OID);
     });
   }
 });
@@ -55,10 +55,10 @@ describe('an unsupported encryption algorithm', () => {
     ['-camellia-256-cbc', 'Camellia-256'],
   ] as const) {
     it(`is reported by name: ${name}`, async () => {
-      const mail = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
-      assert.equal(mail.status, 'not-opened');
-      assert.match(mail.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
-      assert.doesNotMatch(mail.report, DOTTED_OID);
+      const message = await stage.read(buildMessage(pkcs7(stage.cmsEncrypt(PART, [cipher, ...LEGACY]))));
+      assert.equal(message.status, 'not-opened');
+      assert.match(message.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
+      assert.doesNotMatch(message.report, DOTTED_OID);
     });
   }
 
@@ -82,8 +82,8 @@ describe('an unsupported encryption algorithm', () => {
       run(['x509', '-req', '-in', 'request', ...issuer, '-out', 'dh.pem']);
       file('part', PART);
       const der = run(['cms', '-encrypt', '-binary', '-aes256', '-in', 'part', '-outform', 'DER', 'dh.pem']);
-      const mail = await stage.read(buildMessage(pkcs7(der)));
-      assert.match(mail.report, /does not support its encryption algorithm: Diffie-Hellman\./);
+      const message = await stage.read(buildMessage(pkcs7(der)));
+      assert.match(message.report, /does not support its encryption algorithm: Diffie-Hellman\./);
     } finally {
       remove();
     }
@@ -106,9 +106,9 @@ describe('an OpenPGP message to a post-quantum key', () => {
       const data = Buffer.concat([Buffer.from([0xd2, 60, 1]), Buffer.alloc(59, 7)]);
       const base64 = Buffer.concat([sessionKey, data]).toString('base64').replace(/.{64}/g, '$&\n');
       const armour = `-----BEGIN PGP MESSAGE-----\n\n${base64}\n-----END PGP MESSAGE-----\n`;
-      const mail = await stage.read(buildMessage(pgpEncrypted(Buffer.from(armour))));
-      assert.equal(mail.status, 'not-opened');
-      assert.match(mail.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
+      const message = await stage.read(buildMessage(pgpEncrypted(Buffer.from(armour))));
+      assert.equal(message.status, 'not-opened');
+      assert.match(message.report, new RegExp(`does not support its encryption algorithm: ${name}\\.`));
     });
   }
 });

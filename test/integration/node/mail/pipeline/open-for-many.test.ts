@@ -26,24 +26,27 @@ const withCertificates = (own: readonly CmsUser[]): object => ({
   decryptCertificates: own.map(({ name, certificate }) => ({ keyId: name, certificate: certificate.der })),
 });
 
-/** `readings`: how often the last line of the encrypted part was read. */
+/**
+ * `decryptedFor`: the indexes of the recipients who get plaintext.
+ * `readCount`: how often the last line of the encrypted part was read.
+ */
 async function decryptFor(
   part: string,
   keysOfEach: readonly object[],
   keys: Partial<KeysPort>,
-): Promise<{ opened: boolean[]; readings: number }> {
+): Promise<{ decryptedFor: number[]; readCount: number }> {
   const octets = toOctets(Buffer.from(buildMessage(part)));
   const watchedOffset = octets.sizeBytes - 20;
-  let readings = 0;
+  let readCount = 0;
   const countingOctets: Octets = {
     sizeBytes: octets.sizeBytes,
     slice: (start, end) => octets.slice(start, end),
     *chunks(start = 0, end = octets.sizeBytes) {
-      if (start <= watchedOffset && watchedOffset < end) readings += 1;
+      if (start <= watchedOffset && watchedOffset < end) readCount += 1;
       yield* octets.chunks(start, end);
     },
   };
-  const mail = {
+  const message = {
     ...parseContent(countingOctets),
     header: { session: { receivedAtMs: 0 }, envelope: { body: '7BIT' } },
     facts: { zone: 'outside' },
@@ -55,12 +58,14 @@ async function decryptFor(
     ...own,
   }));
   const { versions } = await decryptMessage(
-    mail as unknown as ClassifiedMail,
+    message as unknown as ClassifiedMail,
     { recipients } as unknown as FactsResponse,
     () => ({}),
     { settings: { layout: { scratch: users.folder } }, keys } as unknown as PipelinePorts,
   );
-  return { opened: [...versions.values()].map(({ isUnwrapped }) => isUnwrapped), readings };
+  assert.equal(versions.size, recipients.length);
+  const decryptedFor = [...versions.values()].flatMap(({ isUnwrapped }, n) => (isUnwrapped ? [n] : []));
+  return { decryptedFor, readCount };
 }
 
 describe('a message that is encrypted to a domain key', () => {
@@ -82,8 +87,8 @@ describe('a message that is encrypted to a domain key', () => {
       keyOperations += 1;
       return users.port.deriveSharedSecret(request);
     };
-    const { opened } = await decryptFor(pkcs7(cms), recipients, { deriveSharedSecret });
-    assert.deepEqual(opened, [true, false, false, true, false, true]);
+    const { decryptedFor } = await decryptFor(pkcs7(cms), recipients, { deriveSharedSecret });
+    assert.deepEqual(decryptedFor, [0, 3, 5], 'the recipients with the domain key');
     assert.equal(keyOperations, 1);
   });
 });
@@ -104,8 +109,8 @@ describe('a message that is encrypted to each user', () => {
       unwrapRsa: async ({ lengthBytes }) => Buffer.alloc(lengthBytes),
     };
     const result = await decryptFor(part, recipients, keys);
-    assert.deepEqual(result.opened, [true, true, false, true]);
-    assert.equal(result.readings, (await decryptFor(part, recipients.slice(0, 2), keys)).readings);
+    assert.deepEqual(result.decryptedFor, [0, 1, 3], 'all but the RSA user');
+    assert.equal(result.readCount, (await decryptFor(part, recipients.slice(0, 2), keys)).readCount);
   });
 
   it('is read no more often for four OpenPGP users than for two, and each key is tried only on its own entry and on hidden ones', async () => {
@@ -128,11 +133,11 @@ describe('a message that is encrypted to each user', () => {
       return decryptSessionKey(generatedKeys[Number(keyId)]!.privateKey, pkesk);
     };
     const result = await decryptFor(part, recipients, { openPgpSessionKey });
-    assert.deepEqual(result.opened, [true, true, true, false]);
+    assert.deepEqual(result.decryptedFor, [0, 1, 2], 'all but the user without an entry');
     assert.deepEqual(entries, [2, 2, 1, 1]);
     assert.equal(
-      result.readings,
-      (await decryptFor(part, recipients.slice(0, 2), { openPgpSessionKey })).readings,
+      result.readCount,
+      (await decryptFor(part, recipients.slice(0, 2), { openPgpSessionKey })).readCount,
     );
   });
 });

@@ -47,7 +47,7 @@ async function verifyAndUnwrap(entity: string): Promise<MessageVersion> {
   assert.ok(parsed.kind === 'continue');
   const session = { receivedAtMs: 0 };
   const rest = { header: { session }, facts: { zone: 'outside' }, from: bob };
-  const mail = { octets, entity: parsed.value, ...rest } as unknown as ClassifiedMail;
+  const message = { octets, entity: parsed.value, ...rest } as unknown as ClassifiedMail;
   const recipient = { address: alice, isInternal: true, decryptCertificates: [], decryptOpenPgp: [] };
   const identity = { name: 'Bob', addresses: [bob], fingerprint: 'f', issuer: null, claimedAtMs: null };
   const ports = {
@@ -56,7 +56,7 @@ async function verifyAndUnwrap(entity: string): Promise<MessageVersion> {
   };
   const facts = { recipients: [recipient] } as unknown as FactsResponse;
   const version = (
-    await decryptMessage(mail, facts, () => ({}), ports as unknown as PipelinePorts)
+    await decryptMessage(message, facts, () => ({}), ports as unknown as PipelinePorts)
   ).versions.get(alice);
   assert.ok(version);
   return version;
@@ -80,11 +80,11 @@ describe('an unwrapped opaque-signed message', () => {
     assert.equal(verdict.problem, null);
   });
 
-  for (const [what, innerFields] of Object.entries({
+  for (const [name, innerFields] of Object.entries({
     'a different inner From': 'From: director@partner.example',
     'a second inner From': `From: ${bob}\r\nFrom: director@partner.example`,
   })) {
-    it(`has no valid signature with ${what}`, async () => {
+    it(`has no valid signature with ${name}`, async () => {
       const version = await verifyAndUnwrap(
         `${innerFields}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`,
       );

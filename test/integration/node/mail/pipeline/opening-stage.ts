@@ -40,7 +40,7 @@ export const bob = 'bob@partner.example';
 /** A colleague of Bob's who also has keys. */
 export const dora = 'dora@partner.example';
 
-export interface ReadMail {
+export interface MessageSummary {
   readonly version: MessageVersion;
   /** Each leaf part, decoded: what the recipient's mail client shows or saves. */
   readonly parts: readonly { readonly type: string; readonly name: string; readonly text: string }[];
@@ -58,9 +58,9 @@ export interface ReadMail {
 
 export interface OpeningStage {
   /** Takes the whole message; line endings may be LF. */
-  read(mail: string | Buffer, language?: Language): Promise<ReadMail>;
+  read(message: string | Buffer, language?: Language): Promise<MessageSummary>;
   /** The same for a message that arrived as BINARYMIME: its bytes are taken as they are. */
-  readBinary(mail: Buffer): Promise<ReadMail>;
+  readBinary(message: Buffer): Promise<MessageSummary>;
   /** Runs `openssl cms …` as an external user. */
   cmsSign(entity: string | Buffer, args?: readonly string[], by?: string): Buffer;
   /** A detached signature by Bob, with a new certificate that has this extension. */
@@ -70,7 +70,7 @@ export interface OpeningStage {
   /** OpenPGP keys that the gateway knows and an operator trusts. */
   readonly openPgpKeys: Map<string, Buffer>;
   /** Overrides that trust for an address's key. */
-  readonly standing: Map<string, Pick<VerificationKey, 'trusted' | 'blocked'>>;
+  readonly trustOverrides: Map<string, Pick<VerificationKey, 'trusted' | 'blocked'>>;
   /** Keys that arrived with messages and would have been stored. */
   readonly sentKeys: ReceivedOpenPgpKey[];
   remove(): void;
@@ -99,7 +99,7 @@ export async function openingStage(
     openPgpKeys.set(address, gnupg.makeKey(address, ['Key-Type: EDDSA', 'Key-Curve: ed25519']));
   }
   const sentKeys: ReceivedOpenPgpKey[] = [];
-  const standing: OpeningStage['standing'] = new Map();
+  const trustOverrides: OpeningStage['trustOverrides'] = new Map();
   const aliceKey = keys.openPgp.key.getFingerprint();
   const recipient = {
     address: alice,
@@ -111,18 +111,18 @@ export async function openingStage(
     decryptOpenPgp: [{ keyId: 'openpgp', publicKey: keys.openPgp.publicKey, fingerprint: aliceKey }],
   };
 
-  async function callMain(question: string, params: unknown): Promise<unknown> {
-    if (question === 'openPgpSigners') {
+  async function callMain(method: string, params: unknown): Promise<unknown> {
+    if (method === 'openPgpSigners') {
       const { addresses } = params as { addresses: string[] };
       const found = addresses.flatMap((address) => openPgpKeys.get(address) ?? []);
       const keys = found.map(async (publicKey) => {
         const { fingerprint } = await describeKey(publicKey, Date.now());
-        return { publicKey, fingerprint, trusted: true, ...standing.get(addresses[0] ?? '') };
+        return { publicKey, fingerprint, trusted: true, ...trustOverrides.get(addresses[0] ?? '') };
       });
       return { keys: await Promise.all(keys) };
     }
-    if (question === 'recordReceivedKey') sentKeys.push(params as ReceivedOpenPgpKey);
-    if (question !== 'signer') return null;
+    if (method === 'recordReceivedKey') sentKeys.push(params as ReceivedOpenPgpKey);
+    if (method !== 'signer') return null;
     if (validator) return validator(params as SignerQuery);
     const leaf = readCertificate((params as SignerQuery).certificate);
     const identity = { name: 'CN=Partner', addresses: certificateAddresses(leaf), fingerprint: leaf.sha256 };
@@ -134,12 +134,12 @@ export async function openingStage(
     keys: createPartnerPort(keys),
   } as unknown as PipelinePorts;
 
-  async function read(bytes: Buffer, body: string, language: Language): Promise<ReadMail> {
+  async function read(bytes: Buffer, body: string, language: Language): Promise<MessageSummary> {
     const octets = toOctets(bytes);
     const parsed = parseMime(octets);
     assert.ok(parsed.kind === 'continue');
     const from = parseFrom(parsed.value.header.fields);
-    const mail = {
+    const message = {
       octets,
       entity: parsed.value,
       header: { session: { receivedAtMs: Date.now() }, envelope: { body } },
@@ -147,17 +147,17 @@ export async function openingStage(
       from: from.ok ? from.address.text : null,
     } as unknown as ClassifiedMail;
     const facts = { recipients: [recipient], validationRevision: null } as unknown as FactsResponse;
-    const version = (await decryptMessage(mail, facts, () => ({}), ports)).versions.get(alice);
+    const version = (await decryptMessage(message, facts, () => ({}), ports)).versions.get(alice);
     assert.ok(version);
     return summariseVersion(version, language);
   }
 
   return {
-    read(given, language = 'en') {
-      const text = Buffer.from(given).toString('latin1');
+    read(message, language = 'en') {
+      const text = Buffer.from(message).toString('latin1');
       return read(Buffer.from(text.replace(/\r?\n/g, '\r\n'), 'latin1'), '8BITMIME', language);
     },
-    readBinary: (mail) => read(mail, 'BINARYMIME', 'en'),
+    readBinary: (message) => read(message, 'BINARYMIME', 'en'),
     cmsSign: (entity, args = ['-nodetach'], by = bob) =>
       partner(by).run(
         ['cms', '-sign', '-binary', '-outform', 'DER', '-signer', 'cert.pem', '-inkey', 'key.pem', ...args],
@@ -175,7 +175,7 @@ export async function openingStage(
       partner(bob).run(['cms', '-encrypt', '-binary', '-outform', 'DER', ...args, 'alice.pem'], entity),
     gpg: (args, input) => gnupg.mustRun(['-r', aliceKey, ...args], input),
     openPgpKeys,
-    standing,
+    trustOverrides,
     sentKeys,
     remove() {
       for (const partner of partners.values()) partner.remove();
@@ -185,7 +185,7 @@ export async function openingStage(
   };
 }
 
-async function summariseVersion(version: MessageVersion, language: Language): Promise<ReadMail> {
+async function summariseVersion(version: MessageVersion, language: Language): Promise<MessageSummary> {
   const { octets, entity, verdict } = version;
   const parts = [...walkEntities(entity)]
     .filter((part) => part.children.length === 0)
@@ -196,7 +196,7 @@ async function summariseVersion(version: MessageVersion, language: Language): Pr
       return { type: part.contentType.value, name: getFileName(part), text };
     });
   const mac = async (): Promise<Uint8Array> => Buffer.from('mac');
-  const stamped = await buildStatusEdits({
+  const statusEdits = await buildStatusEdits({
     entity,
     verdict,
     conversions: version,
@@ -206,12 +206,12 @@ async function summariseVersion(version: MessageVersion, language: Language): Pr
   });
   const statusTag = chooseSubjectTag(verdict, language, 'problems');
   const edits = [
-    ...stamped,
+    ...statusEdits,
     ...composeSubject(entity.header, { markers: version.subjectMarkers, statusTag }),
   ];
-  const header = parseMime(toOctets(concatChunks(applyEdits(octets, entity.header, edits))));
-  assert.ok(header.kind === 'continue');
-  const fields = header.value.header;
+  const edited = parseMime(toOctets(concatChunks(applyEdits(octets, entity.header, edits))));
+  assert.ok(edited.kind === 'continue');
+  const fields = edited.value.header;
   return {
     version,
     parts,

@@ -32,17 +32,17 @@ const SESSION = {
 } as unknown as SessionInfo;
 
 /** As `receive` spools it. */
-function addTraceFields(mail: Buffer): Buffer {
-  const end = new HeaderEndFinder().find(mail);
-  const facts = readHeader(mail.subarray(0, end === -1 ? mail.length : end));
+function addTraceFields(message: Buffer): Buffer {
+  const end = new HeaderEndFinder().find(message);
+  const facts = readHeader(message.subarray(0, end === -1 ? message.length : end));
   return Buffer.concat([
     buildTraceFields(facts, 'gw.example.org', 'id', { smtpUtf8: false, sender: null }, SESSION).bytes,
-    mail,
+    message,
   ]);
 }
 
-async function stampMessage(mail: Buffer): Promise<MessageVersion> {
-  const octets = toOctets(addTraceFields(mail));
+async function stampMessage(message: Buffer): Promise<MessageVersion> {
+  const octets = toOctets(addTraceFields(message));
   const tree = parseMime(octets);
   assert.ok(tree.kind === 'continue', 'the message cannot be parsed');
   const version = { octets, entity: tree.value, verdict: NO_PROTECTION, isUnwrapped: false };
@@ -60,8 +60,8 @@ async function stampMessage(mail: Buffer): Promise<MessageVersion> {
 }
 
 /** The unencrypted form, and the entity that is signed or encrypted with each technology. */
-async function buildOutgoingForms(mail: Buffer): Promise<Record<string, Buffer>> {
-  const version = await stampMessage(mail);
+async function buildOutgoingForms(message: Buffer): Promise<Record<string, Buffer>> {
+  const version = await stampMessage(message);
   const inner = (purpose: 'smime' | 'openpgp', encrypts: boolean): Buffer =>
     Buffer.concat(
       [...buildInnerEntity(version, purpose, encrypts, 'hidden').chunks()].map((p) => Buffer.from(p)),
@@ -76,7 +76,7 @@ async function buildOutgoingForms(mail: Buffer): Promise<Record<string, Buffer>>
 }
 
 interface Sample {
-  readonly mail: Buffer;
+  readonly message: Buffer;
   readonly texts: readonly string[];
   readonly files: readonly { readonly name: string; readonly content: Buffer }[];
 }
@@ -85,11 +85,11 @@ const utf8 = (text: string): Buffer => Buffer.from(text);
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 /** Ways in which a script's text may begin. A random number is appended, so that the text can be found again. */
-const opening = fc.constantFrom(
+const firstWords = fc.constantFrom(
   'All 14 backups failed', 'Server: db1 is down', 'https://backup.example/log', ' indented at first', 'From what we know it failed',
   'Größe: 12 MB', ': odd', 'Status of all hosts', '- first of a list', '> quoted', 'Date: yesterday',
 ); // biome-ignore format: a list
-const text = fc.tuple(opening, fc.integer({ min: 1000, max: 9999 })).map(([start, n]) => `${start} ${n}`);
+const text = fc.tuple(firstWords, fc.integer({ min: 1000, max: 9999 })).map(([start, n]) => `${start} ${n}`);
 const encode = fc.constantFrom(utf8, latin1);
 
 const header = fc
@@ -126,14 +126,14 @@ const plain = fc
     ];
     const body = `${first}\r\n${second}\r\n\r\nzum Schluß 1${end}`;
     const asUtf8 = type?.includes('utf-8') === true;
-    const mail = `${lines.join('\r\n')}\r\n${empty}${body}`;
-    return { mail: (asUtf8 ? utf8 : encoded)(mail), texts: [first, second, 'zum Schluß 1'], files: [] };
+    const message = `${lines.join('\r\n')}\r\n${empty}${body}`;
+    return { message: (asUtf8 ? utf8 : encoded)(message), texts: [first, second, 'zum Schluß 1'], files: [] };
   });
 
 const withoutHeader = fc
   .tuple(text, text, fc.constantFrom('', '\r\n', 'From root Fri Dec 18 10:00:00 2026\r\nSubject: x\r\n\r\n'))
   .map(([first, second, prefix]): Sample => {
-    return { mail: utf8(`${prefix}${first}\r\n\r\n${second}\r\n`), texts: [first, second], files: [] };
+    return { message: utf8(`${prefix}${first}\r\n\r\n${second}\r\n`), texts: [first, second], files: [] };
   });
 
 const parts = fc
@@ -166,7 +166,7 @@ const parts = fc
     const end = quirks.closed ? `\r\n--b--\r\n${quirks.epilogue}\r\n` : '\r\n';
     const type = `Content-Type: multipart/${quirks.kind}${name}\r\n${quirks.encoding}`;
     return {
-      mail: utf8(`${fields.join('\r\n')}\r\n${type}${empty}${between}${body}${end}`),
+      message: utf8(`${fields.join('\r\n')}\r\n${type}${empty}${between}${body}${end}`),
       texts: [first, attached],
       files: [{ name: 'Übersicht.pdf', content }],
     };
@@ -182,18 +182,18 @@ describe('a message from inside', () => {
     });
     const outputs: { sample: Sample; form: string; octets: Buffer }[] = [];
     for (const sample of samples) {
-      for (const [form, octets] of Object.entries(await buildOutgoingForms(sample.mail)))
+      for (const [form, octets] of Object.entries(await buildOutgoingForms(sample.message)))
         outputs.push({ sample, form, octets });
     }
-    const parsedMails = readByPython(outputs.map(({ octets }) => octets));
+    const parsedMessages = readByPython(outputs.map(({ octets }) => octets));
     outputs.forEach(({ sample, form, octets }, i) => {
-      const parsedMail = parsedMails[i]!;
-      const shownText = normaliseSpaces(parsedMail.texts.join('\n'));
-      const diagnostic = `${form}\n--- in\n${sample.mail}\n--- out\n${octets}\n--- shown\n${JSON.stringify(parsedMail)}`;
+      const parsedMessage = parsedMessages[i]!;
+      const shownText = normaliseSpaces(parsedMessage.texts.join('\n'));
+      const diagnostic = `${form}\n--- in\n${sample.message}\n--- out\n${octets}\n--- shown\n${JSON.stringify(parsedMessage)}`;
       for (const expectedText of sample.texts)
         assert.ok(shownText.includes(normaliseSpaces(expectedText).trim()), `${expectedText}: ${diagnostic}`);
       for (const { name, content } of sample.files) {
-        const found = parsedMail.files.find((file) => file.name === name);
+        const found = parsedMessage.files.find((file) => file.name === name);
         assert.equal(found?.content, content.toString('base64'), diagnostic);
       }
       if (form !== 'clear') assert.ok(isSevenBit(inspectForTransport([octets])), diagnostic);

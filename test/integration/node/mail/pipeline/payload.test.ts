@@ -5,11 +5,11 @@ import { deflateSync } from 'node:zlib';
 import {
   buildMessage,
   clearSigned,
+  type MessageSummary,
   type OpeningStage,
   openingStage,
   pgpEncrypted,
   pkcs7,
-  type ReadMail,
 } from './opening-stage.ts';
 
 let stage: OpeningStage;
@@ -61,15 +61,15 @@ const PAYLOADS: Readonly<Record<string, string>> = {
 const normaliseSpaces = (text: string): string => text.replace(/\s+/g, ' ').trim();
 
 describe('text that was signed or encrypted without a MIME header', () => {
-  for (const [wrapper, entityOf] of Object.entries(WRAPPERS)) {
+  for (const [wrapper, wrap] of Object.entries(WRAPPERS)) {
     for (const [name, payload] of Object.entries(PAYLOADS)) {
       it(`is read in full (${wrapper}): ${name}`, async () => {
-        const mail = await stage.read(buildMessage(entityOf(payload)));
+        const message = await stage.read(buildMessage(wrap(payload)));
         assert.ok(
-          normaliseSpaces(mail.text).includes(normaliseSpaces(payload)),
-          `${mail.report}\n${mail.text}`,
+          normaliseSpaces(message.text).includes(normaliseSpaces(payload)),
+          `${message.report}\n${message.text}`,
         );
-        assert.doesNotMatch(mail.status, /not-opened|not-verified/, mail.report);
+        assert.doesNotMatch(message.status, /not-opened|not-verified/, message.report);
       });
     }
   }
@@ -78,23 +78,23 @@ describe('text that was signed or encrypted without a MIME header', () => {
     const text = 'Bitte NICHT überweisen.\r\n\r\nGrüße\r\n';
     for (const encoding of ['latin1', 'utf16le'] as const) {
       const mark = encoding === 'utf16le' ? '\ufeff' : '';
-      const mail = await stage.read(
+      const message = await stage.read(
         buildMessage(pkcs7(stage.cmsEncrypt(Buffer.from(mark + text, encoding)))),
       );
-      assert.equal(mail.text, text);
+      assert.equal(message.text, text);
     }
   });
 });
 
 describe('a signed or encrypted payload', () => {
-  const readSigned = (payload: string | Buffer): Promise<ReadMail> =>
+  const readSigned = (payload: string | Buffer): Promise<MessageSummary> =>
     stage.read(buildMessage(pkcs7(stage.cmsSign(payload))));
 
   it('has its text begin at the first header line that is not a field', async () => {
-    const mail = await readSigned(
+    const message = await readSigned(
       'Content-Type: text/plain\r\nDo NOT pay 4711.\r\n\r\nThe others today.\r\n',
     );
-    assert.match(mail.text, /^Do NOT pay 4711\.\r\n\r\nThe others today\./);
+    assert.match(message.text, /^Do NOT pay 4711\.\r\n\r\nThe others today\./);
   });
 
   const PDF = Buffer.from([0x25, 0x50, 0x44, 0x46, 0, 1, 2, 0xff, 10]);
@@ -111,30 +111,30 @@ describe('a signed or encrypted payload', () => {
       const document = stage.cmsSign(content);
       const part = pkcs7(document, `${type}; name="${name}"`);
       for (const entity of [part, pkcs7(stage.cmsEncrypt(part))]) {
-        const mail = await stage.read(buildMessage(entity));
-        assert.deepEqual(mail.files, { [name]: document });
-        assert.equal(mail.parts.length, 1);
-        assert.equal(mail.subject, 'plans');
-        assert.equal(mail.version.verdict.signature, 'none');
+        const message = await stage.read(buildMessage(entity));
+        assert.deepEqual(message.files, { [name]: document });
+        assert.equal(message.parts.length, 1);
+        assert.equal(message.subject, 'plans');
+        assert.equal(message.version.verdict.signature, 'none');
       }
     }
   });
 
   it('is verified as a message if it is a MIME entity, even under a name other than smime.p7m', async () => {
     const der = stage.cmsSign('Content-Type: text/plain\r\n\r\nhello\r\n');
-    const mail = await stage.read(buildMessage(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
-    assert.equal(mail.status, 'verified');
-    assert.equal(mail.text, 'hello\r\n');
+    const message = await stage.read(buildMessage(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
+    assert.equal(message.status, 'verified');
+    assert.equal(message.text, 'hello\r\n');
   });
 
   it('is shown, with the signed original attached, if it is a document named smime.p7m', async () => {
     for (const content of [PDF, XML]) {
       const original = stage.cmsSign(content);
-      const mail = await stage.read(buildMessage(pkcs7(original)));
-      assert.match(mail.parts[0]?.text ?? '', /^%PDF|<Invoice/);
-      assert.deepEqual(mail.files['signed-original.p7m.bin'], original);
-      assert.equal(mail.parts[1]?.type, 'application/octet-stream');
-      assert.equal(mail.version.signatureRemoved, true);
+      const message = await stage.read(buildMessage(pkcs7(original)));
+      assert.match(message.parts[0]?.text ?? '', /^%PDF|<Invoice/);
+      assert.deepEqual(message.files['signed-original.p7m.bin'], original);
+      assert.equal(message.parts[1]?.type, 'application/octet-stream');
+      assert.equal(message.version.signatureRemoved, true);
     }
   });
 
@@ -151,7 +151,7 @@ describe('a signed or encrypted payload', () => {
 
   it('keeps its type and content if it is a MIME entity', async () => {
     const entity = 'Content-Type: text/html; charset=utf-8\r\n\r\n<p>Grüße</p>\r\n';
-    const mail = await readSigned(entity);
-    assert.deepEqual(mail.parts, [{ type: 'text/html', name: '', text: '<p>Grüße</p>\r\n' }]);
+    const message = await readSigned(entity);
+    assert.deepEqual(message.parts, [{ type: 'text/html', name: '', text: '<p>Grüße</p>\r\n' }]);
   });
 });

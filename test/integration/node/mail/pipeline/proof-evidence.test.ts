@@ -98,7 +98,7 @@ describe('the command {proof}', () => {
     assert.deepEqual(await listProofRecipients(stage.send(compose('[Proof] brochure'), [bob])), [bob]);
   });
 
-  it('tells the sender if a delivered message gets no proof', async () => {
+  it('notifies the sender if a delivered message gets no proof', async () => {
     const listNotified = async (sending: Promise<SendResult>): Promise<string[]> =>
       (await sending).mails.flatMap(({ to, bytes }) =>
         readByPython([bytes])[0]!.texts.join().includes('You will not get a proof of delivery') ? [to] : [],
@@ -241,8 +241,8 @@ describe('the parts in the evidence', () => {
   const rewrite = async (message: string): Promise<RewrittenMail> =>
     (await stage.send(message, [bob])).mail as unknown as RewrittenMail;
 
-  const createCollector = (mail: RewrittenMail): EvidenceCollector =>
-    new EvidenceCollector(mail, new Set(), stage.ports);
+  const createCollector = (message: RewrittenMail): EvidenceCollector =>
+    new EvidenceCollector(message, new Set(), stage.ports);
 
   it('are marked if the mail client chooses between them', async () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
@@ -257,11 +257,11 @@ describe('the parts in the evidence', () => {
 
   it('are only those that a PDF or webmail shows', async () => {
     await stage.publish({ rules: [ruleForAll(NOTHING, PROOF)] });
-    const mail = await rewrite(compose('Offer', ALTERNATIVES));
-    const collector = createCollector(mail);
-    const { copy } = mail.groups[0]!;
+    const message = await rewrite(compose('Offer', ALTERNATIVES));
+    const collector = createCollector(message);
+    const { copy } = message.groups[0]!;
     for (const encrypt of ['pdf', 'webmail'] as const) {
-      const group = { ...mail.groups[0]!, copy: { ...copy, protection: { ...copy.protection, encrypt } } };
+      const group = { ...message.groups[0]!, copy: { ...copy, protection: { ...copy.protection, encrypt } } };
       const { proof } = await collector.forDelivery(group, false, new Map());
       const { openingEvidence } = await collector.forOpening(group, false);
       for (const sealed of [proof!.evidence, openingEvidence![0]!])

@@ -1,5 +1,5 @@
 /**
- * Protected parts among unprotected ones: known forms are decrypted, and otherwise the recipient is told what stayed
+ * Protected parts among unprotected ones: known forms are decrypted, and otherwise the report says what stayed
  * encrypted and why.
  */
 import assert from 'node:assert/strict';
@@ -69,14 +69,14 @@ describe('a message that was restructured in transit', () => {
   };
   for (const [name, entity] of Object.entries(intactForms)) {
     it(`is decrypted as if it were intact: ${name}`, async () => {
-      const read = await stage.read(buildMessage(entity()));
+      const received = await stage.read(buildMessage(entity()));
       assert.deepEqual(
-        read.parts.map((part) => part.text.trim()),
+        received.parts.map((part) => part.text.trim()),
         ['secret plans, Grüße'],
-        read.report,
+        received.report,
       );
-      assert.equal(read.status, 'decrypted');
-      assert.match(read.report, /^The message was encrypted\./);
+      assert.equal(received.status, 'decrypted');
+      assert.match(received.report, /^The message was encrypted\./);
     });
   }
 
@@ -94,11 +94,11 @@ describe('a message that was restructured in transit', () => {
   };
   for (const [name, entity] of Object.entries(parts)) {
     it(`is decrypted, and keeps the added content: ${name}`, async () => {
-      const read = await stage.read(buildMessage(entity()));
-      assert.match(String(read.files['decrypted-message.txt']), /secret plans, Grüße/);
-      assert.match(read.text + read.parts.map((part) => part.name), /list of the partners/);
-      assert.equal(read.status, 'decrypted');
-      assert.match(read.report, /^Part of the message was encrypted\./);
+      const received = await stage.read(buildMessage(entity()));
+      assert.match(String(received.files['decrypted-message.txt']), /secret plans, Grüße/);
+      assert.match(received.text + received.parts.map((part) => part.name), /list of the partners/);
+      assert.equal(received.status, 'decrypted');
+      assert.match(received.report, /^Part of the message was encrypted\./);
     });
   }
 
@@ -110,22 +110,22 @@ describe('a message that was restructured in transit', () => {
       PGP: text(armour('see the file')),
     };
     for (const first of Object.values(texts)) {
-      const read = await stage.read(buildMessage(multipart('multipart/mixed', first, offer)));
-      const decrypted = read.parts.at(-1);
+      const received = await stage.read(buildMessage(multipart('multipart/mixed', first, offer)));
+      const decrypted = received.parts.at(-1);
       assert.equal(decrypted?.name, 'offer.pdf');
       assert.equal(decrypted?.type, 'application/pdf');
       assert.equal(decrypted?.text, '%PDF offer');
-      assert.match(read.text, /the file/);
-      assert.equal(read.status, 'decrypted');
+      assert.match(received.text, /the file/);
+      assert.equal(received.status, 'decrypted');
     }
   });
 
   it('is reported as partly signed, with the signer, if a footer was added', async () => {
     const signed = clearSigned(ENTITY, stage.cmsSign(ENTITY, []));
-    const read = await stage.read(buildMessage(multipart('multipart/mixed', signed, FOOTER)));
-    assert.match(read.report, new RegExp(`^Only part of the message is signed, by ${bob}`));
-    assert.match(read.subject, /^\[only partly signed\] plans/);
-    assert.match(read.text, /secret plans[\s\S]*list of the partners/);
+    const received = await stage.read(buildMessage(multipart('multipart/mixed', signed, FOOTER)));
+    assert.match(received.report, new RegExp(`^Only part of the message is signed, by ${bob}`));
+    assert.match(received.subject, /^\[only partly signed\] plans/);
+    assert.match(received.text, /secret plans[\s\S]*list of the partners/);
   });
 });
 
@@ -142,15 +142,15 @@ describe('an OpenPGP file', () => {
       ['Attachment5.pgp', '_CONSOLE', 'Attachment5', /octet-stream/],
       ['offer.zip.gpg', 'tmp4711.dat', 'offer.zip', /^application\/zip$/],
     ] as const;
-    const read = await readWithFiles(
+    const received = await readWithFiles(
       ...names.map(([outer, inner]) =>
         filePart(outer, stage.gpg(['--set-filename', inner, '--encrypt'], outer)),
       ),
     );
     for (const [i, [outer, , name, type]] of names.entries()) {
-      assert.equal(read.parts[i + 1]?.name, name);
-      assert.equal(read.parts[i + 1]?.text, outer);
-      assert.match(read.parts[i + 1]?.type ?? '', type);
+      assert.equal(received.parts[i + 1]?.name, name);
+      assert.equal(received.parts[i + 1]?.text, outer);
+      assert.match(received.parts[i + 1]?.type ?? '', type);
     }
   });
 
@@ -162,11 +162,11 @@ describe('an OpenPGP file', () => {
   it('stays beside its decrypted copy when a detached signature covers it', async () => {
     const encrypted = stage.gpg(['--encrypt'], 'a;b\n');
     const signature = stage.gpg(['--local-user', bob, '--detach-sign'], encrypted);
-    const read = await readWithFiles(
+    const received = await readWithFiles(
       filePart('data.csv.gpg', encrypted),
       filePart('data.csv.gpg.sig', signature),
     );
-    assert.deepEqual(read.files, {
+    assert.deepEqual(received.files, {
       'data.csv.gpg': encrypted,
       'data.csv': Buffer.from('a;b\n'),
       'data.csv.gpg.sig': signature,
@@ -184,10 +184,10 @@ describe('an OpenPGP file', () => {
     ] as const;
     for (const [name, type, content, status] of documents) {
       const part = filePart(name, content).replace('application/octet-stream', type);
-      for (const read of [await readWithFiles(part), await stage.read(buildMessage(part))]) {
-        assert.deepEqual(read.files, { [name]: content });
-        assert.equal(read.status, status);
-        assert.equal(read.version.isUnwrapped, false);
+      for (const received of [await readWithFiles(part), await stage.read(buildMessage(part))]) {
+        assert.deepEqual(received.files, { [name]: content });
+        assert.equal(received.status, status);
+        assert.equal(received.version.isUnwrapped, false);
       }
     }
   });
@@ -208,14 +208,14 @@ describe('an encrypted message that is attached', () => {
       pgpEncrypted(stage.gpg(['--armor', '--encrypt'], ENTITY)),
       asAttachment(buildEnveloped()),
     ]) {
-      for (const read of [
+      for (const received of [
         await readMultipart(asAttachment(entity)),
         await stage.read(buildMessage(asAttachment(entity))),
       ]) {
-        assert.match(read.text, /secret plans, Grüße/);
-        assert.equal(read.status, 'decrypted');
-        assert.equal(read.subject, 'plans');
-        const message = [...walkEntities(read.version.entity)].find(
+        assert.match(received.text, /secret plans, Grüße/);
+        assert.equal(received.status, 'decrypted');
+        assert.equal(received.subject, 'plans');
+        const message = [...walkEntities(received.version.entity)].find(
           (part) => part.contentType.value === 'message/rfc822',
         );
         assert.equal(decodeSubject(message?.children[0]?.header ?? assert.fail()), 'offer');
@@ -238,17 +238,17 @@ describe('an encrypted message that is attached', () => {
         ['text/plain', 'application/x-octet-stream'],
       );
     }
-    const read = await readMultipart(FOOTER, own);
-    assert.deepEqual(read.files, {});
-    assert.match(read.text, /list of the partners.*secret plans, Grüße/s);
+    const received = await readMultipart(FOOTER, own);
+    assert.deepEqual(received.files, {});
+    assert.match(received.text, /list of the partners.*secret plans, Grüße/s);
   });
 
   it('is verified against its own From, and its signature never counts for the outer message', async () => {
     for (const signer of [bob, dora]) {
-      const read = await readMultipart(asAttachment(signAndEncrypt(PAGE, signer), `From: ${signer}`));
-      assert.equal(read.status, 'decrypted-not-verified');
-      assert.match(read.report, new RegExp(`Only part of the message is signed, by ${signer}`));
-      assert.match(read.text, /<img src="https:/, 'signed HTML is not disarmed');
+      const received = await readMultipart(asAttachment(signAndEncrypt(PAGE, signer), `From: ${signer}`));
+      assert.equal(received.status, 'decrypted-not-verified');
+      assert.match(received.report, new RegExp(`Only part of the message is signed, by ${signer}`));
+      assert.match(received.text, /<img src="https:/, 'signed HTML is not disarmed');
     }
     assert.match(
       (await readMultipart(asAttachment(signAndEncrypt(PAGE, dora)))).report,
@@ -257,13 +257,13 @@ describe('an encrypted message that is attached', () => {
   });
 
   it('has its HTML disarmed when nothing proves it unchanged', async () => {
-    const read = await readMultipart(asAttachment(pkcs7(stage.cmsEncrypt(PAGE))));
-    assert.equal(read.version.disarmed, true);
+    const received = await readMultipart(asAttachment(pkcs7(stage.cmsEncrypt(PAGE))));
+    assert.equal(received.version.disarmed, true);
     assert.deepEqual(
-      read.parts.flatMap(({ name }) => name || []),
+      received.parts.flatMap(({ name }) => name || []),
       ['original.html.txt'],
     );
-    const html = read.parts
+    const html = received.parts
       .filter(({ type }) => type === 'text/html')
       .map((part) => part.text)
       .join();
@@ -272,13 +272,13 @@ describe('an encrypted message that is attached', () => {
   });
 
   it('is decrypted beside HTML only with that HTML disarmed', async () => {
-    const read = await readMultipart(
+    const received = await readMultipart(
       HTML,
       asAttachment(buildEnveloped()),
       text('">Partner Ltd', 'text/html'),
     );
-    assert.match(read.text, /secret plans, Grüße/);
-    const html = read.parts
+    assert.match(received.text, /secret plans, Grüße/);
+    const html = received.parts
       .filter(({ type }) => type === 'text/html')
       .map((part) => part.text)
       .join();
@@ -290,26 +290,26 @@ describe('an encrypted message that is attached', () => {
     const hidden =
       'Content-Description: x\rContent-Type: text/html\r\r<img src="http://evil.example/\r\n\r\nx';
     for (const part of [asAttachment(buildEnveloped()), buildEnveloped()]) {
-      const read = await stage.readBinary(
+      const received = await stage.readBinary(
         Buffer.from(buildMessage(multipart('multipart/mixed', hidden, part))),
       );
-      assert.equal(read.status, 'not-opened');
-      assert.equal(read.version.isUnwrapped, false);
+      assert.equal(received.status, 'not-opened');
+      assert.equal(received.version.isUnwrapped, false);
     }
   });
 
   it('loses a status that its header claims', async () => {
-    const read = await readMultipart(
+    const received = await readMultipart(
       asAttachment(buildEnveloped(), `From: ${bob}\r\nX-Sealgate-Status: v=1; status=verified`),
     );
-    assert.doesNotMatch(Buffer.concat([...read.version.octets.chunks()]).toString(), /X-Sealgate/);
+    assert.doesNotMatch(Buffer.concat([...received.version.octets.chunks()]).toString(), /X-Sealgate/);
   });
 
   it('is left unchanged if it cannot be decrypted, and the reason is reported', async () => {
-    const read = await readMultipart(FOOTER, asAttachment(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
-    assert.equal(read.version.isUnwrapped, false);
-    assert.equal(read.subject, '[a part could not be decrypted] plans');
-    assert.match(read.report, /too weak/);
+    const received = await readMultipart(FOOTER, asAttachment(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
+    assert.equal(received.version.isUnwrapped, false);
+    assert.equal(received.subject, '[a part could not be decrypted] plans');
+    assert.match(received.report, /too weak/);
   });
 });
 
@@ -320,10 +320,10 @@ describe('parts that the sender signed one by one', () => {
   it('are reported as each signed, without a warning, and never as one signed message', async () => {
     const signedText = text(toCrlf(signAndEncrypt('see the file', '--armor')));
     const offer = filePart('offer.pdf.pgp', signAndEncrypt('%PDF offer'));
-    const read = await stage.read(buildMessage(multipart('multipart/mixed', signedText, offer)));
-    assert.match(read.report, new RegExp(`Each part of the message is signed by ${bob}`));
-    assert.equal(read.status, 'decrypted-not-verified');
-    assert.equal(read.subject, 'plans');
+    const received = await stage.read(buildMessage(multipart('multipart/mixed', signedText, offer)));
+    assert.match(received.report, new RegExp(`Each part of the message is signed by ${bob}`));
+    assert.equal(received.status, 'decrypted-not-verified');
+    assert.equal(received.subject, 'plans');
     const plain = filePart('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
     const half = await stage.read(buildMessage(multipart('multipart/mixed', signedText, plain)));
     assert.match(half.report, /Only part of the message is signed/);
@@ -334,8 +334,8 @@ describe('armoured text', () => {
   it('keeps its characters whatever charset the message declares', async () => {
     const utf8 = Buffer.from('Grüße, Łódź\n');
     for (const type of ['text/plain; charset=us-ascii', 'text/plain', 'text/plain; charset=iso-8859-1']) {
-      const read = await stage.read(buildMessage(text(armour(utf8), type)));
-      assert.match(read.text, /Grüße, Łódź/, type);
+      const received = await stage.read(buildMessage(text(armour(utf8), type)));
+      assert.match(received.text, /Grüße, Łódź/, type);
     }
     const latin1 = Buffer.from('Grüße\n', 'latin1');
     for (const type of [
@@ -343,8 +343,8 @@ describe('armoured text', () => {
       'text/plain; charset=utf-8',
       'text/plain; charset=iso-8859-1',
     ]) {
-      const read = await stage.read(buildMessage(text(armour(latin1), type)));
-      assert.match(read.text, /Grüße/, type);
+      const received = await stage.read(buildMessage(text(armour(latin1), type)));
+      assert.match(received.text, /Grüße/, type);
     }
   });
 });
@@ -362,7 +362,7 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
       /is embedded in HTML/,
     ],
     [
-      'a signed mail that is attached',
+      'a signed message that is attached',
       () =>
         multipart(
           'multipart/mixed',
@@ -415,15 +415,15 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
   ];
   for (const [name, entity, status, report] of cases) {
     it(name, async () => {
-      const read = await stage.read(buildMessage(entity()));
-      assert.equal(read.status, status, read.report);
-      assert.match(read.report, report);
+      const received = await stage.read(buildMessage(entity()));
+      assert.equal(received.status, status, received.report);
+      assert.match(received.report, report);
       if (status === 'not-opened') {
-        for (const shown of [read.text, read.report, read.statusLine, read.subject])
+        for (const shown of [received.text, received.report, received.statusLine, received.subject])
           assert.doesNotMatch(shown, /secret plans/, 'no plaintext leaks');
       }
-      assert.equal(read.version.isUnwrapped, false, 'the message is unchanged');
-      assert.equal(read.subject !== 'plans', status === 'not-opened', read.subject);
+      assert.equal(received.version.isUnwrapped, false, 'the message is unchanged');
+      assert.equal(received.subject !== 'plans', status === 'not-opened', received.subject);
     });
   }
 
@@ -449,9 +449,9 @@ describe('what stays encrypted or unverified is reported, with the reason', () =
         text('Final-Recipient: rfc822; bob@partner.example\r\nAction: failed\r\n', 'message/delivery-status'),
         text(`Subject: old\r\n${returned}`, 'message/rfc822'),
       );
-      const read = await stage.read(buildMessage(report));
-      assert.equal(read.report, '');
-      assert.equal(read.subject, 'plans');
+      const received = await stage.read(buildMessage(report));
+      assert.equal(received.report, '');
+      assert.equal(received.subject, 'plans');
     }
   });
 });
@@ -487,23 +487,23 @@ describe('whatever an incoming protected message contains', () => {
 
   it('every text and file reaches the recipient, or the status says what stayed encrypted', async () => {
     const kinds = fc.array(fc.constantFrom(...Object.keys(leaf(''))), { minLength: 1, maxLength: 4 });
-    const mails = fc.tuple(
+    const shapes = fc.tuple(
       kinds,
       fc.constantFrom(...Object.keys(wraps)),
       fc.constantFrom(...Object.keys(wraps)),
     );
     await fc.assert(
-      fc.property(mails, async ([parts, inner, outer]) => {
+      fc.property(shapes, async ([parts, inner, outer]) => {
         const words = parts.map((_, i) => `word-${i}`);
         const leaves = parts.map((kind, i) => cachedPart(kind, words[i] as string));
         const entity = leaves.length === 1 ? (leaves[0] as string) : multipart('multipart/mixed', ...leaves);
-        const read = await stage.read(buildMessage(wraps[outer]?.(wraps[inner]?.(entity) ?? '') ?? ''));
-        const visibleText = read.text + read.parts.map((part) => part.name).join();
+        const received = await stage.read(buildMessage(wraps[outer]?.(wraps[inner]?.(entity) ?? '') ?? ''));
+        const visibleText = received.text + received.parts.map((part) => part.name).join();
         const missing = words.filter((word) => !visibleText.includes(word));
-        const isReported = /was not decrypted|could not be decrypted|was not checked/.test(read.report);
+        const isReported = /was not decrypted|could not be decrypted|was not checked/.test(received.report);
         assert.ok(
           missing.length === 0 || isReported,
-          `${parts} in ${inner} in ${outer}: ${missing}\n${read.report}`,
+          `${parts} in ${inner} in ${outer}: ${missing}\n${received.report}`,
         );
       }),
       { seed: 17, numRuns: 60 },
@@ -528,17 +528,19 @@ describe('a binary file encrypted with OpenPGP', () => {
   it('is decrypted if it starts with a marker packet', async () => {
     for (const marker of ['\xa8\x03PGP', '\xca\x03PGP']) {
       const encrypted = Buffer.concat([Buffer.from(marker, 'latin1'), stage.gpg(['--encrypt'], content)]);
-      const read = await stage.read(
+      const received = await stage.read(
         buildMessage(multipart('multipart/mixed', FOOTER, filePart('a.gz.pgp', encrypted))),
       );
-      assert.deepEqual(read.files, { 'a.gz': content });
+      assert.deepEqual(received.files, { 'a.gz': content });
     }
   });
 
   it('arrives as an attachment if its armour is in the body', async () => {
     for (const greeting of ['', 'The backup:\r\n']) {
-      const read = await stage.read(buildMessage(text(greeting + armour(content, '--set-filename', 'a.gz'))));
-      assert.deepEqual(read.files, { 'a.gz': content });
+      const received = await stage.read(
+        buildMessage(text(greeting + armour(content, '--set-filename', 'a.gz'))),
+      );
+      assert.deepEqual(received.files, { 'a.gz': content });
     }
   });
 
@@ -559,27 +561,29 @@ describe('the payload of PGP/MIME in inline armour', () => {
 
   it('is shown as a message although a MIME library has added its own fields', async () => {
     for (const payload of [generated + entity, (generated + entity).replaceAll('\r\n', '\n')]) {
-      const read = await stage.read(buildMessage(text(armour(payload))));
-      assert.equal(read.parts[0]?.text.trim(), 'secret plans, Grüße');
-      assert.deepEqual(read.files, { 'a.gz': content });
-      assert.doesNotMatch(read.text, /1@localhost|16 Jul 2024/);
+      const received = await stage.read(buildMessage(text(armour(payload))));
+      assert.equal(received.parts[0]?.text.trim(), 'secret plans, Grüße');
+      assert.deepEqual(received.files, { 'a.gz': content });
+      assert.doesNotMatch(received.text, /1@localhost|16 Jul 2024/);
     }
   });
 
   it('has its protected subject restored, but not the keys of other recipients', async () => {
     const gossip = `Autocrypt-Gossip: addr=${dora}; keydata=AAAA\r\n`;
-    const read = await stage.read(buildMessage(text(armour(gossip + withProtectedHeader))));
-    assert.equal(read.subject, 'the real one');
-    assert.deepEqual(read.files, { 'a.gz': content });
-    assert.doesNotMatch(read.text, /gossip/i);
+    const received = await stage.read(buildMessage(text(armour(gossip + withProtectedHeader))));
+    assert.equal(received.subject, 'the real one');
+    assert.deepEqual(received.files, { 'a.gz': content });
+    assert.doesNotMatch(received.text, /gossip/i);
   });
 
   it("is attached, and keeps its subject out of the header, below somebody's text", async () => {
-    const read = await stage.read(buildMessage(text(`What is this?\r\n\r\n${armour(withProtectedHeader)}`)));
-    assert.doesNotMatch(read.subject, /the real one/);
-    const textParts = read.parts.filter(({ type }) => type.startsWith('text/'));
+    const received = await stage.read(
+      buildMessage(text(`What is this?\r\n\r\n${armour(withProtectedHeader)}`)),
+    );
+    assert.doesNotMatch(received.subject, /the real one/);
+    const textParts = received.parts.filter(({ type }) => type.startsWith('text/'));
     assert.doesNotMatch(textParts.map((part) => part.text).join(), /secret plans|the real one/);
-    assert.deepEqual(read.files['a.gz'], content);
+    assert.deepEqual(received.files['a.gz'], content);
   });
 
   it('stays text if it is the source of a received message', async () => {
@@ -592,8 +596,10 @@ describe('the payload of PGP/MIME in inline armour', () => {
 it('armour that has replaced the parts of a multipart is decrypted', async () => {
   const content = Buffer.from('\x1f\x8b\0', 'latin1');
   const body = armour(content, '--set-filename', 'a.gz');
-  const read = await stage.read(buildMessage(`Content-Type: multipart/mixed; boundary=gone\r\n\r\n${body}`));
-  assert.deepEqual(read.files, { 'a.gz': content });
+  const received = await stage.read(
+    buildMessage(`Content-Type: multipart/mixed; boundary=gone\r\n\r\n${body}`),
+  );
+  assert.deepEqual(received.files, { 'a.gz': content });
   const mislabelled = `Content-Type: multipart/mixed; boundary=gone\r\n\r\n--b\r\n\r\n${body}\r\n--b--\r\n`;
   assert.deepEqual(
     (await stage.read(buildMessage(mislabelled))).files,

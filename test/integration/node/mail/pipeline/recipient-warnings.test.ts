@@ -108,8 +108,8 @@ describe('a clear signature', () => {
   }
 
   it('by an unconfirmed key is removed only if its subject imitates a tag', async (t) => {
-    stage.standing.set(bob, { trusted: false });
-    t.after(() => stage.standing.clear());
+    stage.trustOverrides.set(bob, { trusted: false });
+    t.after(() => stage.trustOverrides.clear());
     const isRemoved = async (subject: string) =>
       (await readWithVisibleStatus(SIGN.OpenPGP!(withSubject(subject)))).signatureRemoved;
     assert.equal(await isRemoved('Invoice'), undefined);
@@ -119,8 +119,8 @@ describe('a clear signature', () => {
 
 describe('the status in a text of an unknown charset', () => {
   const unknown = ENTITY.replace('plain', 'plain; charset=x-unknown');
-  const readWithStatusInBody = async (mail: string) =>
-    withStatusInBody((await stage.read(mail)).version, {
+  const readWithStatusInBody = async (message: string) =>
+    withStatusInBody((await stage.read(message)).version, {
       position: 'top',
       language: 'en',
       isFromOutside: true,

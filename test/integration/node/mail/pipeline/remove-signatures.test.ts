@@ -92,8 +92,8 @@ describe('removing signatures', () => {
   });
 
   it('delivers only the text if the key is not confirmed', async (t) => {
-    stage.standing.set(bob, { trusted: false });
-    t.after(() => stage.standing.clear());
+    stage.trustOverrides.set(bob, { trusted: false });
+    t.after(() => stage.trustOverrides.clear());
     assert.deepEqual(await deliver(signWithPgpMime(ENTITY)), { parts: [TEXT], signature: 'not-verified' });
   });
 
@@ -138,12 +138,12 @@ it('removes the signature only for the recipients of the rule, and only from inc
   const signed = clearSigned(ENTITY, partner.run(sign, ENTITY));
 
   const { mails } = await stage.send(buildMessage(signed), [helpdesk, alice], bob, 'outside');
-  const mailFor = (address: string): Buffer =>
+  const messageFor = (address: string): Buffer =>
     (mails.find(({ to }) => to.includes(address)) ?? assert.fail(address)).bytes;
-  assert.deepEqual(listParts(mailFor(helpdesk)), [TEXT]);
-  assert.equal(listParts(mailFor(alice))[0], 'multipart/signed');
+  assert.deepEqual(listParts(messageFor(helpdesk)), [TEXT]);
+  assert.equal(listParts(messageFor(alice))[0], 'multipart/signed');
   const signatureStatusFor = (address: string): string =>
-    /\bsignature=[\w-]+/.exec(mailFor(address).toString())?.[0] ?? '';
+    /\bsignature=[\w-]+/.exec(messageFor(address).toString())?.[0] ?? '';
   assert.equal(signatureStatusFor(helpdesk), 'signature=not-verified');
   assert.equal(signatureStatusFor(alice), 'signature=not-verified');
 

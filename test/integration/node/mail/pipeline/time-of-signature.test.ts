@@ -31,9 +31,9 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type MessageSummary,
   type OpeningStage,
   openingStage,
-  type ReadMail,
 } from './opening-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
@@ -107,7 +107,7 @@ after(() => stage?.remove());
 
 type Stamp = (signature: Uint8Array) => Promise<Uint8Array>;
 
-async function receiveSigned(signer: TestCertificate, requestTimeStamp?: Stamp): Promise<ReadMail> {
+async function receiveSigned(signer: TestCertificate, requestTimeStamp?: Stamp): Promise<MessageSummary> {
   const signature = await signDetached([Buffer.from(PART)], {
     certificate: signer.certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },

@@ -35,7 +35,7 @@ before(async () => {
 });
 afterEach(() => {
   models = new ReadModels();
-  stage.standing.clear();
+  stage.trustOverrides.clear();
 });
 after(() => {
   stage?.remove();
@@ -90,7 +90,7 @@ describe('an S/MIME signature from an unknown CA', () => {
 describe('an OpenPGP signature', () => {
   it('is tagged as unconfirmed if its key is unknown or not verified', async () => {
     assert.equal(await readSubject(buildMessage(signWithOpenPgp(dora))), '[signed, key unknown] plans');
-    stage.standing.set(bob, { trusted: false });
+    stage.trustOverrides.set(bob, { trusted: false });
     assert.equal(await readSubject(buildMessage(signWithOpenPgp(bob))), '[signed, key not verified] plans');
     assert.equal(
       await readSubject(buildMessage(signWithOpenPgp(bob).replace('pay 100', 'pay 900'))),
@@ -100,7 +100,7 @@ describe('an OpenPGP signature', () => {
 
   it('is NOT valid if its key is revoked or distrusted', async () => {
     for (const blocked of ['revoked', 'not-trusted'] as const) {
-      stage.standing.set(bob, { trusted: false, blocked });
+      stage.trustOverrides.set(bob, { trusted: false, blocked });
       const { subject, version } = await stage.read(buildMessage(signWithOpenPgp(bob)));
       assert.equal(subject, NOT_VALID);
       assert.equal(version.verdict.problem, blocked);
@@ -116,7 +116,7 @@ describe('an OpenPGP signature', () => {
 });
 
 it('removes the tags of unconfirmed signatures from replies, and detects them as forged in incoming mail, in every language', async () => {
-  stage.standing.set(bob, { trusted: false });
+  stage.trustOverrides.set(bob, { trusted: false });
   for (const entity of [signWithSmime(), signWithOpenPgp(bob), signWithOpenPgp(dora)]) {
     for (const language of LANGUAGES) {
       const { subject } = await stage.read(buildMessage(entity), language);

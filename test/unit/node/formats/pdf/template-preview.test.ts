@@ -56,7 +56,7 @@ describe('the preview of a template', () => {
 
   it("begins the accompanying email with the template's own text", () => {
     const template = templateSchema.parse({ texts: { en: { mailText: 'From the house by the lake.' } } });
-    const mail = renderTemplatePreview({ ...base, template, sheet: 'mail' }, NOW);
-    assert.ok(mail.kind === 'text' && mail.text.startsWith('From the house by the lake.\n\n'));
+    const preview = renderTemplatePreview({ ...base, template, sheet: 'mail' }, NOW);
+    assert.ok(preview.kind === 'text' && preview.text.startsWith('From the house by the lake.\n\n'));
   });
 });

@@ -33,13 +33,13 @@ function createRuleSet(...actions: object[]): RuleSet {
   return parsed.ruleSet;
 }
 
-function trialResult(
+function testDraft(
   zone: 'inside' | 'outside',
   draft: RuleSet,
   senderFacts?: UserFacts,
-  trial: Partial<DraftTestRequest> = {},
+  overrides: Partial<DraftTestRequest> = {},
 ): DraftTestResult {
-  const { published = createRuleSet(encrypt) } = trial;
+  const { published = createRuleSet(encrypt) } = overrides;
   const inside = zone === 'inside';
   const recipient = { address: inside ? bob : alice, isOurs: !inside, enrolled: false, possible };
   const mail = {
@@ -73,7 +73,7 @@ function trialResult(
     excludedOrganisations: [],
     mailsMax: 10,
     sinceMs: 0,
-    ...trial,
+    ...overrides,
   });
   evaluator.add(line);
   return evaluator.result();
@@ -81,11 +81,11 @@ function trialResult(
 
 it('reports that a message would be sent unencrypted, and nothing if nothing changes', () => {
   assert.deepEqual(
-    trialResult('inside', createRuleSet({ do: 'nothing' })).changes.map(({ effect }) => effect),
+    testDraft('inside', createRuleSet({ do: 'nothing' })).changes.map(({ effect }) => effect),
     ['in-clear'],
   );
-  assert.deepEqual(trialResult('inside', createRuleSet(encrypt)).changed, []);
-  assert.notEqual(trialResult('outside', createRuleSet({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
+  assert.deepEqual(testDraft('inside', createRuleSet(encrypt)).changed, []);
+  assert.notEqual(testDraft('outside', createRuleSet({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
 });
 
 it('names the protection that a delivered message would lose, also from the report of an older gateway', () => {
@@ -98,7 +98,7 @@ it('names the protection that a delivered message would lose, also from the repo
     [createRuleSet({ do: 'hold', reason: 'signed by nobody' }), []],
     [createRuleSet(sign, { ...encrypt, headers: 'hidden' }), []],
   ] as const) {
-    const [change] = trialResult('inside', draft, undefined, { published }).changes;
+    const [change] = testDraft('inside', draft, undefined, { published }).changes;
     const { loses, ...olderReport } = change!;
     assert.deepEqual(loses, lost);
     assert.deepEqual(getLosses(olderReport), lost);
@@ -108,7 +108,7 @@ it('names the protection that a delivered message would lose, also from the repo
 it('warns if TLS would replace encryption, or if a scan would be dropped', () => {
   const scan = { do: 'scan', infected: 'hold', unscannable: 'hold' };
   const losses = (draft: RuleSet) =>
-    trialResult('inside', draft, undefined, { published: createRuleSet(scan, encrypt) }).changes.map(
+    testDraft('inside', draft, undefined, { published: createRuleSet(scan, encrypt) }).changes.map(
       ({ loses }) => loses,
     );
   assert.deepEqual(losses(createRuleSet(scan, { ...encrypt, methods: ['tls', 'smime'] })), [['encryption']]);
@@ -118,8 +118,8 @@ it('warns if TLS would replace encryption, or if a scan would be dropped', () =>
 });
 
 it('examines and counts only the messages that the rule set governs', () => {
-  const counts = (trial: Partial<DraftTestRequest>) => {
-    const { mails, changed } = trialResult('inside', createRuleSet({ do: 'nothing' }), undefined, trial);
+  const counts = (overrides: Partial<DraftTestRequest>) => {
+    const { mails, changed } = testDraft('inside', createRuleSet({ do: 'nothing' }), undefined, overrides);
     return { examined: mails.length, changed: changed.length };
   };
   assert.deepEqual(counts({ organisation: 'first', excludedOrganisations: ['first'] }), {
@@ -181,7 +181,7 @@ it('does not report a message as quarantined just because its sender needed no d
   assert.ok('ruleSet' in draft, JSON.stringify(draft));
   const lookup = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };
   const resultWithUnknownUser = (because: 'not-asked' | 'silent') =>
-    trialResult('inside', draft.ruleSet, { attributes: {}, groups: [], unknown: { ...lookup, because } });
+    testDraft('inside', draft.ruleSet, { attributes: {}, groups: [], unknown: { ...lookup, because } });
   const { changed, unknown } = resultWithUnknownUser('not-asked');
   assert.equal(changed.length, 0);
   assert.deepEqual(
@@ -193,7 +193,7 @@ it('does not report a message as quarantined just because its sender needed no d
 
 it('does not guess whether a new forwarding target has a key', () => {
   const forward = { do: 'forward', to: ['eve@else.example'] };
-  const { changed, unknown } = trialResult('outside', createRuleSet(encrypt, forward));
+  const { changed, unknown } = testDraft('outside', createRuleSet(encrypt, forward));
   assert.equal(changed.length, 0);
   assert.deepEqual(
     unknown.map(({ asked }) => asked),

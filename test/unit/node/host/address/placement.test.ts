@@ -57,10 +57,10 @@ test('only host addresses with a prefix are accepted', () => {
 });
 
 test('a healthier gateway always wins, and the holder wins among equals', () => {
-  const standings = ['ready', 'degraded', 'not-ready'] as const;
-  for (const [index, standing] of standings.entries()) {
-    assert.ok(vrrpPriority(standing, true, 1) > vrrpPriority(standing, false, 200));
-    for (const worse of standings.slice(index + 1))
-      assert.ok(vrrpPriority(standing, false, 1) > vrrpPriority(worse, true, 200));
+  const healthLevels = ['ready', 'degraded', 'not-ready'] as const;
+  for (const [index, health] of healthLevels.entries()) {
+    assert.ok(vrrpPriority(health, true, 1) > vrrpPriority(health, false, 200));
+    for (const worse of healthLevels.slice(index + 1))
+      assert.ok(vrrpPriority(health, false, 1) > vrrpPriority(worse, true, 200));
   }
 });

@@ -25,7 +25,7 @@ const dnsWith = (records: Readonly<Record<string, string>>): Pick<FetchPort, 're
     return text === undefined ? { kind: 'none', code: 'ENOTFOUND' } : { kind: 'ok', records: [[text]] };
   },
 });
-const MAIL = 'From: <bob@partner.example>\r\nSubject: x\r\n\r\nHello.\r\n';
+const MESSAGE = 'From: <bob@partner.example>\r\nSubject: x\r\n\r\nHello.\r\n';
 const REJECT_POLICY = {
   '_dmarc.partner.example': 'v=DMARC1; p=reject',
   'partner.example': 'v=spf1 ip4:8.8.4.4 -all',
@@ -34,7 +34,7 @@ const REJECT_POLICY = {
 describe('the authentication check of an incoming message', () => {
   it('fails SPF and DMARC unless the peer is the one that SPF authorises', async () => {
     const { words, results, chain } = await checkMessageAuthentication(
-      receivedMessage(MAIL, '8.8.8.8'),
+      receivedMessage(MESSAGE, '8.8.8.8'),
       HOST,
       dnsWith(REJECT_POLICY),
     );
@@ -42,7 +42,7 @@ describe('the authentication check of an incoming message', () => {
     assert.match(results, /^gateway\.example\.org;\r\n\t/);
     assert.equal(chain, 'none');
     const genuine = await checkMessageAuthentication(
-      receivedMessage(MAIL, '8.8.4.4'),
+      receivedMessage(MESSAGE, '8.8.4.4'),
       HOST,
       dnsWith(REJECT_POLICY),
     );
@@ -85,15 +85,15 @@ describe('the authentication check of an incoming message', () => {
         '_dmarc.other.example': 'v=DMARC1; p=reject',
         'other.example': 'v=spf1 ip4:8.8.8.8 -all',
       };
-      const mail = receivedMessage(`From: ${from}\r\n\r\nHello.\r\n`, '8.8.8.8', 'eve@other.example');
-      const { words, results } = await checkMessageAuthentication(mail, HOST, dnsWith(records));
+      const message = receivedMessage(`From: ${from}\r\n\r\nHello.\r\n`, '8.8.8.8', 'eve@other.example');
+      const { words, results } = await checkMessageAuthentication(message, HOST, dnsWith(records));
       assert.equal(words.dmarc, expected);
       assert.equal(/dmarc=(\w+)/.exec(results)?.[1] ?? 'none', expected);
     });
 
   it('does not fail a sender that only an internal server has seen', async () => {
     const { words, results } = await checkMessageAuthentication(
-      receivedMessage(MAIL, '10.0.0.5'),
+      receivedMessage(MESSAGE, '10.0.0.5'),
       HOST,
       dnsWith(REJECT_POLICY),
     );
@@ -106,7 +106,7 @@ describe('the authentication check of an incoming message', () => {
     const silentDns: Pick<FetchPort, 'resolveRecords'> = {
       resolveRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
     };
-    const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MAIL}`;
+    const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MESSAGE}`;
     const { words, chain } = await checkMessageAuthentication(
       receivedMessage(signed, '8.8.8.8'),
       HOST,
@@ -130,7 +130,7 @@ describe('the authentication check of an incoming message', () => {
       (_, n) => `DKIM-Signature: v=1; a=rsa-sha256; d=d${n}.example; s=s; h=from; bh=eA==; b=eA==\r\n`,
     );
     const { results } = await checkMessageAuthentication(
-      receivedMessage(fields.join('') + MAIL, '8.8.8.8'),
+      receivedMessage(fields.join('') + MESSAGE, '8.8.8.8'),
       HOST,
       countingDns,
     );
@@ -145,11 +145,11 @@ describe('the authentication check of an incoming message', () => {
       '\r\n',
       '',
       `From: "${'x'.repeat(2000)}" <a@partner.example>\r\nDKIM-Signature: d=a\u0000b; i=@(\r\n\r\n`,
-      `ARC-Seal: i=1; cv=none\r\nARC-Seal: i=99; cv=pass\r\n${MAIL}`,
+      `ARC-Seal: i=1; cv=none\r\nARC-Seal: i=99; cv=pass\r\n${MESSAGE}`,
     ];
     for (const text of malformed) {
-      const mail = receivedMessage(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
-      const { results } = await checkMessageAuthentication(mail, HOST, dnsWith(REJECT_POLICY));
+      const message = receivedMessage(text, '8.8.8.8', '"a;b\r\nX-Evil: 1"@partner.example');
+      const { results } = await checkMessageAuthentication(message, HOST, dnsWith(REJECT_POLICY));
       for (const line of results.split('\r\n').slice(1)) assert.match(line, /^\t[\x20-\x7e]{0,998}$/);
     }
   });

@@ -10,8 +10,8 @@ async function isConsidered(listener: string, authenticatedAs: string | null): P
     wasConfigurationRead = true;
     return { checks: { listeners: [] } };
   };
-  const mail = { header: { session: { zone: 'outside', listener, authenticatedAs } } };
-  await createMailAuthentication({ signing } as never).check(mail as never);
+  const message = { header: { session: { zone: 'outside', listener, authenticatedAs } } };
+  await createMailAuthentication({ signing } as never).check(message as never);
   return wasConfigurationRead;
 }
 

@@ -22,14 +22,14 @@ it('the header is read once, not once for each of a thousand recipients', async 
     },
   };
   const version = { octets, entity: { ...entity, header }, verdict: NO_PROTECTION, isUnwrapped: false };
-  const mail = {
+  const message = {
     ...version,
     from: 'bob@partner.example',
     facts: { zone: 'outside' },
     versions: new Map(recipients.map((recipient) => [recipient, version])),
   } as unknown as DecryptedMail;
   const plans = recipients.map((recipient) => ({ recipient }) as unknown as RecipientPlan);
-  const { notices } = await respondToChallenge(mail, plans, {} as PipelinePorts);
+  const { notices } = await respondToChallenge(message, plans, {} as PipelinePorts);
   assert.deepEqual(notices, []);
   assert.ok(readCount < 10, `${readCount} times`);
 });

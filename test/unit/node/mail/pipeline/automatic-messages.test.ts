@@ -87,8 +87,12 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   const { mail: classified } = await classify(parsed.value, requestFacts, () => assert.fail('no directory'));
   const tls = { level: hasVerifiedTls ? ('dane' as const) : null, cause: '' };
   const recipientFacts = new Map([[to, { ...classified.recipientFacts.get(to)!, tls }]]);
-  const mail = await withContentFindings({ ...classified, recipientFacts }, () => policy.ruleSet, callMain);
-  const plans = planMessage(mail, () => policy.ruleSet);
+  const message = await withContentFindings(
+    { ...classified, recipientFacts },
+    () => policy.ruleSet,
+    callMain,
+  );
+  const plans = planMessage(message, () => policy.ruleSet);
   const {
     end,
     reasons,
@@ -96,7 +100,12 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   } = plans[0]!;
   const trace = reasons.map(formatReason).join('\n');
   if (!copy) return { end, trace, method: end.kind, original, sent: '' };
-  const version = { octets: mail.octets, entity: mail.entity, verdict: NO_PROTECTION, isUnwrapped: false };
+  const version = {
+    octets: message.octets,
+    entity: message.entity,
+    verdict: NO_PROTECTION,
+    isUnwrapped: false,
+  };
   const group = {
     index: 0,
     pass: 0,
@@ -108,7 +117,7 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   };
   const { octets, entity } = await rewriteVersion(
     group,
-    { ...mail, versions: new Map([[to, version]]), plans, floors: new Map() },
+    { ...message, versions: new Map([[to, version]]), plans, floors: new Map() },
     { commands: new Set(['[secure]']), autocrypt: null, detachKeys: false, language: 'en', files: [] },
     { callMain, keys: { mac: () => assert.fail('no status') } },
   );
@@ -117,7 +126,7 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   if (stripping)
     assert.ok(
       [stripping, 'all'].includes(
-        detectStripping(mail.automatic!, octets, entity, mail.entity.header, []) ?? '',
+        detectStripping(message.automatic!, octets, entity, message.entity.header, []) ?? '',
       ),
     );
   const sent = Buffer.from(concatChunks(octets.chunks())).toString().replaceAll('=\r\n', '');
@@ -336,7 +345,7 @@ it('an automatic message contains no text from a protected conversation', async 
 });
 
 it('a header field alone neither exempts a message from encryption nor removes its text', async () => {
-  const message = (field: string): string =>
+  const buildMessage = (field: string): string =>
     `From: alice@example.org\nSubject: Results\n${field}\n\n${BODY}, NHS number 943 476 5919\n`;
   const forged: Sample[] = [
     ...[
@@ -345,8 +354,8 @@ it('a header field alone neither exempts a message from encryption nor removes i
       'X-Failed-Recipients: jo@example.org',
       'X-MS-Journal-Report:',
       'Content-Type: multipart/report; report-type=disposition-notification; boundary=b',
-    ].map((field) => ({ sender: 'alice@example.org', text: message(field) })),
-    { sender: null, text: message('Auto-Submitted: auto-generated') },
+    ].map((field) => ({ sender: 'alice@example.org', text: buildMessage(field) })),
+    { sender: null, text: buildMessage('Auto-Submitted: auto-generated') },
   ];
   for (const sample of forged) {
     const results = [await send(HOSPITAL, sample), await send(ALWAYS_ENCRYPT, sample)];

@@ -22,12 +22,12 @@ const pem = `-----BEGIN CERTIFICATE-----\r\n${Buffer.from(der).toString('base64'
 const callMain = (async () => true) as unknown as CallMain;
 
 async function isDetached(file: Uint8Array | string): Promise<boolean> {
-  const mail = [
+  const lines = [
     `From: ${from}\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n`,
     '--x\r\n\r\nhello\r\n--x\r\nContent-Type: application/pkix-cert; name=bob.cer\r\n',
     `Content-Transfer-Encoding: base64\r\n\r\n${Buffer.from(file).toString('base64')}\r\n--x--\r\n`,
   ];
-  const content = parseContent(toOctets(Buffer.from(mail.join('')))) ?? assert.fail();
+  const content = parseContent(toOctets(Buffer.from(lines.join('')))) ?? assert.fail();
   const version = { ...content, verdict: NO_PROTECTION, isUnwrapped: false };
   return (await detachKeyFiles(version, from, callMain)).removedKeyFiles !== undefined;
 }

@@ -53,7 +53,7 @@ function enqueue(message: ProtectedMail, isRetry: boolean, ports: PipelinePorts)
 
 const toRecipient = (name: string) => ({ address: `${name}@o.example` });
 
-function buildMessage(ends: {
+function buildMessage(outcomes: {
   deliver?: string[];
   hold?: [name: string, reason: string][];
   bounce?: string[];
@@ -61,7 +61,11 @@ function buildMessage(ends: {
   const octets = toOctets(Buffer.from('From: a@x.example\r\n\r\nhello\r\n'));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const names = [...(ends.deliver ?? []), ...(ends.hold ?? []).map(([name]) => name), ...(ends.bounce ?? [])];
+  const names = [
+    ...(outcomes.deliver ?? []),
+    ...(outcomes.hold ?? []).map(([name]) => name),
+    ...(outcomes.bounce ?? []),
+  ];
   const header = {
     v: 1,
     spoolId: 'gateway-1.1.0123456789ABCDEFGHJKMNPQRS',
@@ -74,7 +78,7 @@ function buildMessage(ends: {
     },
     session: { zone: 'inside', receivedAtMs: 0 },
   } as unknown as SpoolHeader;
-  const outgoing = (ends.deliver ?? []).map(
+  const outgoing = (outcomes.deliver ?? []).map(
     (name, index) =>
       ({
         index,
@@ -97,12 +101,12 @@ function buildMessage(ends: {
     facts: { zone: 'inside', subject: '' },
     recipientFacts: new Map(),
     outgoing,
-    bounced: (ends.bounce ?? []).map((name) => ({
+    bounced: (outcomes.bounce ?? []).map((name) => ({
       recipient: toRecipient(name),
       failure: 'recipient-key-missing',
       text: '',
     })),
-    quarantined: (ends.hold ?? []).map(([name, reason]) => ({
+    quarantined: (outcomes.hold ?? []).map(([name, reason]) => ({
       recipient: toRecipient(name),
       reason,
       waitsFor: [],
@@ -157,7 +161,7 @@ describe('recipients who share a queue entry', () => {
   it('are each reported with their own address, so that one delivery does not count for all', async () => {
     const original = buildMessage({ deliver: ['b', 'c'] });
     const [b, c] = original.outgoing as [OutgoingMail, OutgoingMail];
-    const shared = {
+    const sharedCopy = {
       ...b,
       recipients: [...b.recipients, ...c.recipients],
       originalRecipients: [...b.originalRecipients, ...c.originalRecipients],
@@ -169,7 +173,7 @@ describe('recipients who share a queue entry', () => {
       end: {},
     }));
     const { recipients } = await enqueue(
-      { ...original, outgoing: [shared], plans } as unknown as ProtectedMail,
+      { ...original, outgoing: [sharedCopy], plans } as unknown as ProtectedMail,
       false,
       createGateway().ports,
     );

@@ -1,4 +1,4 @@
-/** Whose later messages a hidden subject applies to, and what their senders are told. */
+/** Whose later messages a hidden subject applies to, and how a bounce explains it. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { describeHiddenSubject } from '#node/mail/pipeline/rewrite/hidden-subject.ts';

@@ -15,7 +15,7 @@ const RECIPIENT = 'bob@example.net';
 async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolean> {
   const version = parseContent(toOctets(Buffer.from(`From: alice@example.org\r\n${text}\r\n`)));
   const response = { kind: 'ready', template: EMPTY_TEMPLATE, partnerLanguage: 'en', reply: null };
-  const mail = {
+  const message = {
     ...version,
     header: { session: { receivedAtMs: 0 } },
     facts: { author: 'alice@example.org' },
@@ -33,7 +33,12 @@ async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolea
     callMain: async () => buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en'),
   };
   const copy = { protection: { encrypt: 'pdf', sign: null }, headerEdits: [], keys: [] };
-  const protect = createPdfProtector(mail as never, { pdfPolicy: {} } as never, ports as never, {} as never);
+  const protect = createPdfProtector(
+    message as never,
+    { pdfPolicy: {} } as never,
+    ports as never,
+    {} as never,
+  );
   const result = await protect(version as never, { encryptTo: [RECIPIENT], copy, filesLink } as never, []);
   assert.ok('chunks' in result);
   return isWritten;

@@ -21,9 +21,9 @@ function setUp(t: TestContext) {
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-flow-')));
   mkdirSync(layout.trace, { recursive: true });
   const file = (journal: string): string => join(layout.trace, `${journal}.jsonl`);
-  const opened: { close(): Promise<void> }[] = [];
+  const tallies: { close(): Promise<void> }[] = [];
   t.after(async () => {
-    for (const tally of opened) await tally.close();
+    for (const tally of tallies) await tally.close();
     rmSync(layout.root, { recursive: true });
   });
   return {
@@ -34,7 +34,7 @@ function setUp(t: TestContext) {
       const tally = openFlowTally(layout, pino({ level: 'silent' }), (address) =>
         address.endsWith('@example.org'),
       );
-      opened.push(tally);
+      tallies.push(tally);
       return tally;
     },
   };

@@ -29,8 +29,8 @@ const toMessageRecords = (...records: DecisionRecord[]): MessageRecords =>
 const cluster =
   (...gateways: (MessageRecords[] | null)[]): QueryGateways =>
   async (query) =>
-    gateways.map((all, node) => {
-      const messages = (all ?? []).map((parts, i) => ({ spoolId: `${node}.${i}`, parts }));
+    gateways.map((stored, node) => {
+      const messages = (stored ?? []).map((parts, i) => ({ spoolId: `${node}.${i}`, parts }));
       const keys = messages.map(({ spoolId }, i) => `${String(100 - i).padStart(12, '0')}!${spoolId}`);
       const [first, more] = keys.filter((key) => query.ask === 'find' && key < (query.before ?? 'z'));
       const source = {
@@ -39,7 +39,7 @@ const cluster =
         next: first && more ? first : null,
         mails: messages.filter(({ spoolId }) => query.ask === 'parts' && query.spoolIds.includes(spoolId)),
       };
-      return { node: `${node}`, name: `${node}`, sources: all && [source] };
+      return { node: `${node}`, name: `${node}`, sources: stored && [source] };
     });
 
 const recipientsIn = async (gateways: QueryGateways): Promise<string[]> =>
@@ -54,12 +54,12 @@ describe('the deliveries of encrypted data', () => {
   });
 
   it('exclude other data, and recipients who were quarantined or redirected', async () => {
-    const messages = [
+    const records = [
       decidedRecord('a', ['a'], ['cd'.repeat(32)]),
       decidedRecord('b', [], [DIGEST]),
       decidedRecord('c', ['d'], [DIGEST]),
     ];
-    assert.deepEqual(await recipientsIn(cluster(messages.map((mail) => toMessageRecords(mail)))), []);
+    assert.deepEqual(await recipientsIn(cluster(records.map((record) => toMessageRecords(record)))), []);
   });
 
   it('are still found after a later decision for another recipient of the message', async () => {

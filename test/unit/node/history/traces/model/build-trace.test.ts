@@ -77,12 +77,17 @@ describe('the status of a recipient', () => {
       [queued, sendRecord(2, 'deferred'), sendRecord(3, 'delayed')],
     ],
     [
-      'when greylisted and then stopped',
+      'when greylisted and then put on hold',
       'on-hold',
       'held',
       [queued, sendRecord(2, 'deferred'), sendRecord(3, 'held')],
     ],
-    ['when resumed', 'queued', 'sending', [queued, sendRecord(2, 'held'), sendRecord(3, 'released')]],
+    [
+      'when released from hold',
+      'queued',
+      'sending',
+      [queued, sendRecord(2, 'held'), sendRecord(3, 'released')],
+    ],
     [
       'when its bounce is suppressed',
       'quarantined',
@@ -102,10 +107,10 @@ describe('the status of a recipient', () => {
       'sending',
       [queued, sendRecord(2, 'removed', { by: 'cluster' })],
     ],
-    ['when a rule holds it', 'quarantined', 'held', [quarantined]],
+    ['when a rule quarantines it', 'quarantined', 'held', [quarantined]],
     ['after its release', 'processing', 'in-line', [quarantined, actedRecord(2, 'released')]],
     [
-      'when it is held again',
+      'when it is quarantined again',
       'quarantined',
       'held',
       [quarantined, actedRecord(2, 'released'), decidedRecord(3, quarantine)],

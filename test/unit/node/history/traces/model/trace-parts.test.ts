@@ -21,14 +21,14 @@ function parseRecord(journal: 'protect' | 'send', record: object): TraceRecord {
   return parsed;
 }
 
-function decidedRecord(queueIdOf: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
+function decidedRecord(getQueueId: (address: string) => string, end = 'delivered', atMs = 1): TraceRecord {
   const recipients = USERS.map((recipient) => ({
     recipient,
     rule: null,
     reasons: [],
     end,
     why: '',
-    copies: [{ queueId: queueIdOf(recipient), deliverTo: recipient, protection: 'clear' }],
+    copies: [{ queueId: getQueueId(recipient), deliverTo: recipient, protection: 'clear' }],
   }));
   return parseRecord('protect', { ...journals.protect[0], atMs, recipients });
 }
@@ -69,7 +69,7 @@ describe('the trace of a message with many recipients', () => {
     );
   });
 
-  it('remembers that the first copy bounced, or was stopped before its first attempt', () => {
+  it('remembers that the first copy bounced, or was put on hold before its first attempt', () => {
     assert.equal(
       getState(toMessageRecords(blindCopies, sendRecord(FIRST, 'bounced', 2, [FIRST]), ...delivered)),
       'returned',

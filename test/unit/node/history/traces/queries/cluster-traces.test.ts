@@ -63,27 +63,32 @@ interface Gateways {
   } | null;
 }
 
-const nodeOf = (name: string): string => `${name}-0000000a`;
+const toNodeId = (name: string): string => `${name}-0000000a`;
 
 function createTraces(gateways: Gateways): ClusterTraces {
   return createClusterTraces(async (query) =>
     Object.entries(gateways).map(([name, gateway]): GatewayResponse => {
       if (gateway === null || (gateway.isOlderRelease && 'isOldestFirst' in query))
-        return { node: nodeOf(name), name, sources: null };
+        return { node: toNodeId(name), name, sources: null };
       const copies = Object.entries(gateway.copies ?? {});
       return {
-        node: nodeOf(name),
+        node: toNodeId(name),
         name,
         sources: [
           respond(null, gateway.own, query),
-          ...copies.map(([owner, messages]) => respond(nodeOf(owner), messages, query)),
+          ...copies.map(([owner, messages]) => respond(toNodeId(owner), messages, query)),
         ],
       };
     }),
   );
 }
 
-const ALL = { search: '', state: null as MessageState | null, before: null as string | null, limit: 3 };
+const UNFILTERED = {
+  search: '',
+  state: null as MessageState | null,
+  before: null as string | null,
+  limit: 3,
+};
 
 /** Reads all pages in turn, and checks that oldest-first order gives the same messages. */
 async function listAllIds(traces: ClusterTraces, state: MessageState | null = null): Promise<string[]> {
@@ -99,7 +104,7 @@ async function readAllPages(
 ): Promise<string[]> {
   const ids: string[] = [];
   for (let before: string | null = null; ; ) {
-    const { rows, next } = await listMessages(traces, { ...ALL, state, before, order });
+    const { rows, next } = await listMessages(traces, { ...UNFILTERED, state, before, order });
     ids.push(...rows.map(({ spoolId }) => spoolId));
     if (next === null) return ids;
     assert.ok(
@@ -114,19 +119,19 @@ describe('a search across all gateways', () => {
   it('merges by time, page by page, and omits nothing', async () => {
     const first: Record<string, MessageRecords> = {};
     const second: Record<string, MessageRecords> = {};
-    const all: string[] = [];
+    const newestFirst: string[] = [];
     for (let n = 0; n < 20; n++) {
       const id = `mail-${String(n).padStart(2, '0')}`;
       // Unequal shares, so that the busier gateway's page ends earlier.
       (n % 5 === 0 ? second : first)[id] = received(id, START + n * 1000);
-      all.unshift(id);
+      newestFirst.unshift(id);
     }
     const traces = createTraces({ 'gw-1': { own: first }, 'gw-2': { own: second } });
-    assert.deepEqual(await listAllIds(traces), all);
-    const { rows, silent } = await traces.search({ ...ALL, limit: 100 });
+    assert.deepEqual(await listAllIds(traces), newestFirst);
+    const { rows, silent } = await traces.search({ ...UNFILTERED, limit: 100 });
     assert.deepEqual(
       rows.map(({ gateways }) => gateways[0]?.name),
-      all.map((id) => (Number(id.slice(5)) % 5 === 0 ? 'gw-2' : 'gw-1')),
+      newestFirst.map((id) => (Number(id.slice(5)) % 5 === 0 ? 'gw-2' : 'gw-1')),
     );
     assert.deepEqual(silent, []);
   });
@@ -187,9 +192,9 @@ describe('a search across all gateways', () => {
     const copied = createTraces({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
     assert.deepEqual(await listAllIds(copied), ['young', 'old']);
     const withoutReplica = createTraces({ 'gw-1': { own }, 'gw-2': earlier });
-    const { silent } = await listMessages(withoutReplica, { ...ALL, order: 'atMs' });
+    const { silent } = await listMessages(withoutReplica, { ...UNFILTERED, order: 'atMs' });
     assert.deepEqual(silent, [{ name: 'gw-2', hasCopy: false }]);
-    assert.deepEqual((await listMessages(withoutReplica, { ...ALL, order: 'sender' })).silent, []);
+    assert.deepEqual((await listMessages(withoutReplica, { ...UNFILTERED, order: 'sender' })).silent, []);
   });
 
   it('sorts the newest messages by another field, and continues to the older ones', async (context) => {
@@ -203,12 +208,12 @@ describe('a search across all gateways', () => {
       own: Object.fromEntries(messages.filter((_, n) => n % 2 === rest)),
     });
     const traces = createTraces({ 'gw-1': everyOtherMessage(0), 'gw-2': everyOtherMessage(1) });
-    const sendersDescending = (some: typeof messages): string[] =>
-      some
+    const sendersDescending = (subset: typeof messages): string[] =>
+      subset
         .map(([, parts]) => Number(parts.received?.sender?.replace(/\D/g, '')))
         .sort((a, b) => b - a)
         .map((n) => `p${n}@example.org`);
-    const request = { ...ALL, order: '-sender', limit: 250 };
+    const request = { ...UNFILTERED, order: '-sender', limit: 250 };
     const first = await listMessages(traces, request);
     const second = await listMessages(traces, { ...request, before: first.next });
     assert.deepEqual(
@@ -226,7 +231,7 @@ describe('a search across all gateways', () => {
     const lost = { lost: received('lost', START) };
     const holder = { own: {}, copies: { 'gw-2': lost } };
     const withGatewayDown = createTraces({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': holder });
-    const page = await withGatewayDown.search(ALL);
+    const page = await withGatewayDown.search(UNFILTERED);
     assert.deepEqual(page.rows[0]?.gateways, [{ name: 'gw-2', isCopy: true }]);
     assert.deepEqual(page.silent, [{ name: 'gw-2', hasCopy: true }]);
     const reachable = createTraces({ 'gw-1': { own: {} }, 'gw-2': { own: lost }, 'gw-3': holder });
@@ -243,13 +248,13 @@ describe('a search across all gateways', () => {
       'gw-1': { own: {}, copies: { 'gw-9': { old: received('old', START) } } },
       'gw-2': { own: {} },
     });
-    const { rows, silent } = await traces.search(ALL);
-    assert.deepEqual(rows[0]?.gateways, [{ name: nodeOf('gw-9'), isCopy: true }]);
+    const { rows, silent } = await traces.search(UNFILTERED);
+    assert.deepEqual(rows[0]?.gateways, [{ name: toNodeId('gw-9'), isCopy: true }]);
     assert.deepEqual(silent, []);
   });
 
   it('names no gateway if there is only one', async () => {
     const traces = createTraces({ '': { own: { one: received('one', START) } } });
-    assert.deepEqual((await traces.search(ALL)).rows[0]?.gateways, []);
+    assert.deepEqual((await traces.search(UNFILTERED)).rows[0]?.gateways, []);
   });
 });

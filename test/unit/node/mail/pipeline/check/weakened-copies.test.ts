@@ -44,11 +44,11 @@ async function passesCheck(scenario: Scenario, change: Change = () => ({})): Pro
   using pipeline = new CheckedPipeline();
   const decided = await pipeline.decide(scenario);
   const rewritten = await pipeline.rewrite(decided);
-  const mail = await pipeline.protect(decided, rewritten);
-  assert.deepEqual(mail.quarantined, []);
-  assert.ok(mail.outgoing.length > 0);
-  const changed = mail.outgoing.map((copy) => ({ ...copy, ...change(copy) }));
-  return 'checked' in checkCopies({ ...rewritten, ...mail }, changed, pipeline.ports);
+  const message = await pipeline.protect(decided, rewritten);
+  assert.deepEqual(message.quarantined, []);
+  assert.ok(message.outgoing.length > 0);
+  const changed = message.outgoing.map((copy) => ({ ...copy, ...change(copy) }));
+  return 'checked' in checkCopies({ ...rewritten, ...message }, changed, pipeline.ports);
 }
 
 it('passes a copy whose header exceeds the input size limit only after encoding', async () => {
@@ -105,14 +105,14 @@ describe('an encrypted copy', () => {
 
   it('passes in chunks of any size, and loses no byte to the check', async () => {
     using pipeline = new CheckedPipeline();
-    const mail = await pipeline.protect(await pipeline.decide(encryptWith('smime')));
-    const text = toText(mail.outgoing[0]!.chunks);
+    const message = await pipeline.protect(await pipeline.decide(encryptWith('smime')));
+    const text = toText(message.outgoing[0]!.chunks);
     function* inOneBuffer(): Generator<Uint8Array> {
       const buffer = Buffer.alloc(1);
       for (const character of text) yield buffer.fill(character, 'latin1');
     }
-    const copy = { ...mail.outgoing[0]!, chunks: inOneBuffer() };
-    const result = checkCopies({ ...mail, keyFiles: { smime: [], openpgp: [] } }, [copy], pipeline.ports);
+    const copy = { ...message.outgoing[0]!, chunks: inOneBuffer() };
+    const result = checkCopies({ ...message, keyFiles: { smime: [], openpgp: [] } }, [copy], pipeline.ports);
     assert.ok('checked' in result);
     assert.equal(
       Array.from(result.checked[0]!.entries[0]!.chunks, (chunk) => toText([chunk])).join(''),
@@ -147,9 +147,9 @@ describe('an encrypted copy', () => {
 
   it('is checked without generating its PDF', async () => {
     using pipeline = new CheckedPipeline();
-    const mail = await pipeline.protect(await pipeline.decide(encryptWith('pdf')));
+    const message = await pipeline.protect(await pipeline.decide(encryptWith('pdf')));
     assert.equal(pipeline.startedPdfs, 0);
-    await pipeline.enqueue(mail);
+    await pipeline.enqueue(message);
     assert.equal(pipeline.startedPdfs, 1);
   });
 

@@ -151,7 +151,7 @@ describe('the other recipients', () => {
     { actions: [encrypt(), { do: 'acknowledge' }] },
   ];
 
-  it('get the copies that they shared with the quarantined one, and the sender is told about the quarantine', async () => {
+  it('get the copies that they shared with the quarantined one, and the sender is notified of the quarantine', async () => {
     const { queued, quarantine, result } = await run(
       { to: [BOB, NOBODY, OTHER_BOB], passes },
       removeEncryption,
@@ -184,12 +184,12 @@ describe('the other recipients', () => {
 describe('a handover', () => {
   async function firstRun(pipeline: CheckedPipeline, decided: Decided): Promise<Outcome> {
     const rewritten = await pipeline.rewrite(decided);
-    const mail = await pipeline.protect(decided, rewritten);
-    const { result } = await pipeline.enqueue(mail);
+    const message = await pipeline.protect(decided, rewritten);
+    const { result } = await pipeline.enqueue(message);
     const positions = { position: '1', ruleBookPosition: '1' };
     const ruleSetRef = () => decided.context.facts.ruleSetRef;
     return describeOutcome(
-      { rewritten, mail, decisions: new Map(), ruleSetRef, record: null, positions },
+      { rewritten, mail: message, decisions: new Map(), ruleSetRef, record: null, positions },
       result,
     );
   }
