@@ -11,7 +11,6 @@
 
 import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import { classifyWithKeys, withAuthentication } from './classify/classify.ts';
-import type { OfferedKey } from './contracts/discovered-keys.ts';
 import { type PipelineResult, withoutDecision } from './contracts/result.ts';
 import { decryptStage } from './decrypt/decrypt.ts';
 import { offerForFirstUse } from './decrypt/first-use.ts';
@@ -41,8 +40,7 @@ export async function runPipeline(received: ReceivedMessage, context: JobContext
   const classified = await withAuthentication(policyContext.mail, authentication, ports);
   timer.mark('classify');
 
-  const offeredKeys: OfferedKey[] = [];
-  const decrypted = await decryptStage(classified, policyContext, ports, offeredKeys);
+  const { decrypted, offeredKeys } = await decryptStage(classified, policyContext, ports);
   const firstUse = await offerForFirstUse(decrypted, offeredKeys, ports.callMain, authentication);
   timer.mark('decrypt');
 

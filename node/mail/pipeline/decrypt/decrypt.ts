@@ -41,93 +41,123 @@ export interface DecryptPolicy {
   readonly unpackWinmail?: UnpackWinmail | undefined;
 }
 
-/** Uses the keys of envelope recipients only, never those of users whom a rule merely names. */
-export function decryptStage(
-  message: ClassifiedMail,
-  { facts, getPolicy }: PolicyContext<PolicySnapshot>,
-  ports: PipelinePorts,
-  offeredKeys: OfferedKey[] = [],
-): Promise<DecryptedMail> {
-  const addresses = new Set(message.header.envelope.recipients.map(({ address }) => address));
-  const recipients = facts.recipients.filter(({ address }) => addresses.has(address));
-  return decryptMessage(
-    message,
-    { ...facts, recipients },
-    (recipient) => getPolicy(recipient).ruleSet.source,
-    ports,
-    { offeredKeys },
-  );
+interface DecryptResult {
+  readonly decrypted: DecryptedMail;
+  /** The untrusted keys in the message, for trust on first use. */
+  readonly offeredKeys: OfferedKey[];
 }
 
 interface DecryptOptions {
   /** If set, the message is an old one, from which no keys are learned. */
   readonly resolveKeys?: KeyResolver;
-  /** Collects the untrusted keys in the message, for trust on first use. */
-  readonly offeredKeys?: OfferedKey[];
 }
 
+type PolicyLookup = (recipient: string) => DecryptPolicy;
+
+/** Uses the keys of envelope recipients only, never those of users whom a rule merely names. */
+export function decryptStage(
+  message: ClassifiedMail,
+  { facts, getPolicy }: PolicyContext<PolicySnapshot>,
+  ports: PipelinePorts,
+): Promise<DecryptResult> {
+  const addresses = new Set(message.header.envelope.recipients.map(({ address }) => address));
+  const recipients = facts.recipients.filter(({ address }) => addresses.has(address));
+  return decryptAndCollectKeys(
+    message,
+    { ...facts, recipients },
+    (recipient) => getPolicy(recipient).ruleSet.source,
+    ports,
+  );
+}
+
+/** Decrypts the message for every recipient in `facts`. */
 export async function decryptMessage(
-  received: ClassifiedMail,
+  message: ClassifiedMail,
   facts: FactsResponse,
-  getRecipientPolicy: (recipient: string) => DecryptPolicy,
+  getRecipientPolicy: PolicyLookup,
   ports: UnwrapPorts,
-  { resolveKeys, offeredKeys = [] }: DecryptOptions = {},
+  options: DecryptOptions = {},
 ): Promise<DecryptedMail> {
-  const message = received.facts.zone === 'outside' ? unwrapWinmail(received) : received;
-  const versions = new Map<string, MessageVersion>();
-  const asReceived: MessageVersion = {
-    octets: received.octets,
-    entity: received.entity,
+  const { decrypted } = await decryptAndCollectKeys(message, facts, getRecipientPolicy, ports, options);
+  return decrypted;
+}
+
+async function decryptAndCollectKeys(
+  message: ClassifiedMail,
+  facts: FactsResponse,
+  getRecipientPolicy: PolicyLookup,
+  ports: UnwrapPorts,
+  { resolveKeys }: DecryptOptions = {},
+): Promise<DecryptResult> {
+  const withoutWinmail = message.facts.zone === 'outside' ? unwrapWinmail(message) : message;
+  const unchangedVersion: MessageVersion = {
+    octets: message.octets,
+    entity: message.entity,
     verdict: NO_PROTECTION,
     isUnwrapped: false,
   };
-  const unprotectedVersion = { ...asReceived, verdict: getBrowserAuthorVerdict(received) };
-  const byContentHash = new Map<string, MessageVersion>();
-  const byCacheKey = new Map<string, MessageVersion>();
-  const budget = newDecompressionBudget();
-
+  const offeredKeys: OfferedKey[] = [];
   const shared: SharedInputs = {
-    message,
+    message: withoutWinmail,
     facts,
     ports,
     resolveKeys,
     offeredKeys,
-    budget,
-    unprotectedVersion,
+    unprotectedVersion: { ...unchangedVersion, verdict: getBrowserAuthorVerdict(message) },
+    budget: newDecompressionBudget(),
   };
+  const cache = new VersionCache(shared, getRecipientPolicy);
+  const isFromInside = withoutWinmail.facts.zone === 'inside';
 
-  let commonVersion: MessageVersion | null = null;
+  const versions = new Map<string, MessageVersion>();
   for (const recipient of facts.recipients) {
+    const { address, isInternal } = recipient;
+    const isRetry = isFromInside && isInternal && isDecryptionRetryRequest(withoutWinmail, address);
     // Outgoing mail is never decrypted, so the gateway cannot serve outsiders as a decryption oracle.
-    const isRetry =
-      message.facts.zone === 'inside' &&
-      recipient.isInternal &&
-      isDecryptionRetryRequest(message, recipient.address);
-    if ((message.facts.zone === 'inside' && !isRetry) || !recipient.isInternal) {
-      versions.set(recipient.address, asReceived);
-      continue;
-    }
-    if (commonVersion) {
-      versions.set(recipient.address, commonVersion);
-      continue;
-    }
-    const { weakCiphers = [], unpackWinmail } = getRecipientPolicy(recipient.address);
-    const policy = { weakCiphers, unpackWinmail };
-    const cacheKey = facts.recipients.length > 1 ? recipientCacheKey(recipient, policy) : '';
-    const cached = byCacheKey.get(cacheKey);
-    if (cached) {
-      versions.set(recipient.address, cached);
-      continue;
-    }
-    const { version, isEncrypted } = await unwrapFor(shared, recipient, policy, { isRetry });
-    if (!isEncrypted) commonVersion = version; // No private key was needed.
-    const contentHash = facts.recipients.length > 1 ? hashVersion(version) : ''; // Reads the whole message.
-    const deduplicated = byContentHash.get(contentHash) ?? version;
-    byContentHash.set(contentHash, deduplicated);
-    byCacheKey.set(cacheKey, deduplicated);
-    versions.set(recipient.address, deduplicated);
+    const mayDecrypt = isInternal && (!isFromInside || isRetry);
+    versions.set(address, mayDecrypt ? await cache.getOrUnwrap(recipient, { isRetry }) : unchangedVersion);
   }
-  return { ...received, versions };
+  return { decrypted: { ...message, versions }, offeredKeys };
+}
+
+/** Unwraps a message once per set of keys and policy, and keeps one copy of equal results. */
+class VersionCache {
+  readonly #shared: SharedInputs;
+  readonly #getRecipientPolicy: PolicyLookup;
+  /** A version that needed no private key, and so serves every recipient. */
+  #commonVersion: MessageVersion | null = null;
+  readonly #byCacheKey = new Map<string, MessageVersion>();
+  readonly #byContentHash = new Map<string, MessageVersion>();
+
+  constructor(shared: SharedInputs, getRecipientPolicy: PolicyLookup) {
+    this.#shared = shared;
+    this.#getRecipientPolicy = getRecipientPolicy;
+  }
+
+  async getOrUnwrap(recipient: RecipientKeys, options: { isRetry: boolean }): Promise<MessageVersion> {
+    if (this.#commonVersion) return this.#commonVersion;
+    const { weakCiphers = [], unpackWinmail } = this.#getRecipientPolicy(recipient.address);
+    const policy = { weakCiphers, unpackWinmail };
+    // A single recipient has nothing to share, and hashing would read the whole message.
+    if (this.#shared.facts.recipients.length === 1)
+      return (await unwrapFor(this.#shared, recipient, policy, options)).version;
+
+    const cacheKey = recipientCacheKey(recipient, policy);
+    const cached = this.#byCacheKey.get(cacheKey);
+    if (cached) return cached;
+    const { version, isEncrypted } = await unwrapFor(this.#shared, recipient, policy, options);
+    if (!isEncrypted) this.#commonVersion = version;
+    const deduplicated = this.#deduplicate(version);
+    this.#byCacheKey.set(cacheKey, deduplicated);
+    return deduplicated;
+  }
+
+  #deduplicate(version: MessageVersion): MessageVersion {
+    const contentHash = hashVersion(version);
+    const first = this.#byContentHash.get(contentHash) ?? version;
+    this.#byContentHash.set(contentHash, first);
+    return first;
+  }
 }
 
 /** What the recipients of one message share. */

@@ -99,7 +99,7 @@ async function resumeStages(
   const classified = await withAuthentication(policyContext.mail, authentication, ports);
   timer.mark('classify');
 
-  const decrypted = await decryptStage(classified, policyContext, ports, []);
+  const { decrypted } = await decryptStage(classified, policyContext, ports);
   timer.mark('decrypt');
 
   const run = await resumeRun(decrypted, outcome, policyContext, ports);
