@@ -28,14 +28,19 @@ interface Coder {
   readonly inputs: number;
 }
 
+interface FolderFile {
+  /** Null for the last file, which takes the rest. */
+  readonly sizeBytes: number | null;
+  readonly checksum: number | null;
+}
+
 /** Files that were compressed together. */
 export interface Folder {
   readonly coders: readonly Coder[];
   readonly packed: readonly Buffer[];
-  sizeBytes: number;
-  checksum: number | null;
-  /** The last file takes the rest, and has no size here. */
-  files: { readonly sizeBytes: number | null; checksum: number | null }[];
+  readonly sizeBytes: number;
+  readonly checksum: number | null;
+  readonly files: readonly FolderFile[];
 }
 
 export class HeaderReader {
@@ -68,20 +73,23 @@ export class HeaderReader {
     return Array.from({ length }, (_, index) => read(index));
   }
 
-  /** Reads the checksums, if there are any, and the end of the section. */
-  endSection(items: readonly { checksum: number | null }[]): void {
-    if (this.accept(ID.checksums)) {
-      const present = this.input.u8() === 0 ? this.input.take(Math.ceil(items.length / 8)) : null;
-      for (const [i, item] of items.entries())
-        if (!present || present[i >> 3]! & (0x80 >> (i & 7))) item.checksum = this.input.u32();
-    }
-    this.expect(ID.end);
+  /** Returns a checksum for each of `count` items, or null where the archive has none. */
+  readChecksums(count: number): (number | null)[] {
+    if (!this.accept(ID.checksums)) return Array.from({ length: count }, () => null);
+    const areAllPresent = this.input.u8() !== 0;
+    const presenceBits = areAllPresent ? null : this.input.take(Math.ceil(count / 8));
+    return Array.from({ length: count }, (_, index) =>
+      presenceBits === null || isBitSet(presenceBits, index) ? this.input.u32() : null,
+    );
   }
 }
 
+/** Bit 0 is the highest bit of the first byte. */
+const isBitSet = (bits: Buffer, index: number): boolean => (bits[index >> 3]! & (0x80 >> (index & 7))) !== 0;
+
 export function readFolders(header: HeaderReader, body: Buffer): Folder[] {
-  const folders = readUnpackInfo(header, readPackedStreams(header, body));
-  if (header.accept(ID.substreams)) readSubstreams(header, folders);
+  const undivided = readUnpackInfo(header, readPackedStreams(header, body));
+  const folders = header.accept(ID.substreams) ? readSubstreams(header, undivided) : undivided;
   header.expect(ID.end);
   return folders;
 }
@@ -92,39 +100,60 @@ function readPackedStreams(header: HeaderReader, body: Buffer): Buffer[] {
   const streamCount = header.readNumber();
   header.expect(ID.sizes);
   const streams = header.readList(streamCount, () => data.take(header.readNumber()));
-  header.endSection(streams.map(() => ({ checksum: null })));
+  header.readChecksums(streams.length); // Only the unpacked data is verified.
+  header.expect(ID.end);
   return streams;
 }
 
-function readUnpackInfo(header: HeaderReader, streams: Buffer[]): Folder[] {
+/** Returns each folder as a single file. */
+function readUnpackInfo(header: HeaderReader, streams: readonly Buffer[]): Folder[] {
   header.expect(ID.unpackInfo);
   header.expect(ID.folders);
   const folderCount = header.readNumber();
   header.expect(0); // The list is not stored elsewhere.
-  const folders = header.readList(folderCount, () => readFolder(header, streams));
+  const coderChains = header.readList(folderCount, () => readCoderChain(header));
   header.expect(ID.unpackedSizes);
-  for (const folder of folders) folder.sizeBytes = Math.max(...folder.coders.map(() => header.readNumber()));
-  header.endSection(folders);
-  return folders;
+  const sizes = coderChains.map(({ coders }) => Math.max(...coders.map(() => header.readNumber())));
+  const checksums = header.readChecksums(coderChains.length);
+  header.expect(ID.end);
+  const remainingStreams = [...streams];
+  return coderChains.map(({ coders, streamCount }, i) => ({
+    coders,
+    packed: remainingStreams.splice(0, streamCount),
+    sizeBytes: sizes[i]!,
+    checksum: checksums[i]!,
+    files: [{ sizeBytes: null, checksum: null }],
+  }));
 }
 
-/** Fills in the files of each folder. */
-function readSubstreams(header: HeaderReader, folders: readonly Folder[]): void {
+/** Returns the folders divided into their files. */
+function readSubstreams(header: HeaderReader, folders: readonly Folder[]): Folder[] {
   const hasCounts = header.accept(ID.fileCounts);
-  const counts = folders.map(() => (hasCounts ? header.readNumber() : 1));
+  const fileCounts = folders.map(() => (hasCounts ? header.readNumber() : 1));
   header.accept(ID.sizes);
-  for (const [i, count] of counts.entries())
-    folders[i]!.files = header.readList(count, (index) => ({
-      sizeBytes: index < count - 1 ? header.readNumber() : null,
-      checksum: null,
-    }));
-  header.endSection(
-    folders.flatMap(({ files, checksum }) => (files.length === 1 && checksum !== null ? [] : files)),
+  const fileSizes = fileCounts.map((count) =>
+    header.readList(count, (index) => (index < count - 1 ? header.readNumber() : null)),
   );
+  // A folder's only file has no checksum of its own if the folder has one.
+  const checksumCounts = fileCounts.map((count, i) =>
+    count === 1 && folders[i]!.checksum !== null ? 0 : count,
+  );
+  const checksums = header.readChecksums(checksumCounts.reduce((sum, count) => sum + count, 0));
+  header.expect(ID.end);
+  let offset = 0;
+  return folders.map((folder, i) => {
+    const ownChecksums = checksums.slice(offset, offset + checksumCounts[i]!);
+    offset += ownChecksums.length;
+    const files = fileSizes[i]!.map((sizeBytes, index) => ({
+      sizeBytes,
+      checksum: ownChecksums[index] ?? null,
+    }));
+    return { ...folder, files };
+  });
 }
 
-/** Takes the folder's own streams out of `streams`. */
-function readFolder(header: HeaderReader, streams: Buffer[]): Folder {
+/** Reads a folder's coders, and counts the packed streams that they consume. */
+function readCoderChain(header: HeaderReader): { coders: Coder[]; streamCount: number } {
   const coders = header.readList(header.readNumber(), (): Coder => {
     const flags = header.input.u8();
     const method = header.input.take(flags & CODER_FLAG.methodLength).toString('hex');
@@ -141,6 +170,5 @@ function readFolder(header: HeaderReader, streams: Buffer[]): Folder {
   const links = coders.length - 1;
   const streamCount = coders.reduce((sum, { inputs }) => sum + inputs, 0) - links;
   header.readList(2 * links + (streamCount > 1 ? streamCount : 0), () => header.readNumber());
-  const files = [{ sizeBytes: null, checksum: null }];
-  return { coders, packed: streams.splice(0, streamCount), sizeBytes: 0, checksum: null, files };
+  return { coders, streamCount };
 }
