@@ -21,6 +21,13 @@ const TOTAL_BYTES_MAX = 256 * 1024 * 1024; // Enough for 50,000 PKCS#12 files.
 const FILES_MAX = 50_000;
 const DEPTH_MAX = 2; // Allows a ZIP that contains one ZIP per department.
 
+const ARCHIVE_TOO_LARGE = `more than ${FILES_MAX} files or 256 MB unpacked: import them in several parts`;
+const FILE_TOO_LARGE = 'larger than 10 MB, which is too large for a key file';
+const STRONG_ENCRYPTION =
+  "it uses PKWARE's strong encryption, which is not supported: extract it with PKZIP or 7-Zip, and import the folder";
+const UNSUPPORTED_COMPRESSION =
+  'its compression method is not supported: create the ZIP file again with Deflate';
+
 export interface ZipFile {
   /** Includes folders; for display only. */
   readonly name: string;
@@ -28,6 +35,11 @@ export interface ZipFile {
   readonly bytes: Buffer | null;
   readonly problem: string;
 }
+
+type Content = Omit<ZipFile, 'name'>;
+
+const readable = (bytes: Buffer): Content => ({ bytes, problem: '' });
+const unreadable = (problem: string): Content => ({ bytes: null, problem });
 
 /** What has been unpacked so far, including nested archives. */
 interface Usage {
@@ -55,9 +67,6 @@ export function readZipFiles(
   return walkArchive(zip, '', 1, { used: { files: 0, bytes: 0 }, findPasswords });
 }
 
-const STRONG_ENCRYPTION =
-  "it uses PKWARE's strong encryption, which is not supported: extract it with PKZIP or 7-Zip, and import the folder";
-
 const exceedsLimits = ({ files, bytes }: Usage): boolean => files > FILES_MAX || bytes > TOTAL_BYTES_MAX;
 
 async function* walkArchive(
@@ -67,7 +76,7 @@ async function* walkArchive(
   walk: Walk,
 ): AsyncGenerator<ZipFile> {
   const { used, findPasswords } = walk;
-  const unreadable = (name: string, problem: string): ZipFile => ({ name, bytes: null, problem });
+  const archiveName = folder.slice(0, -1);
   try {
     const archive = await openZip(zip);
     for await (const entry of archive.eachEntry()) {
@@ -75,56 +84,52 @@ async function* walkArchive(
       if (IGNORED_ENTRY.test(relativeName)) continue;
       const name = folder + relativeName;
       used.files += 1;
-      const content = await readEntry(archive, entry, findPasswords(name, folder.slice(0, -1)), used);
+      const passwords = findPasswords(name, archiveName);
+      // Unpacking stops at the declared size, so an entry gains nothing by understating it.
+      const size = Math.max(entry.uncompressedSize, entry.compressedSize);
+      const isTooLarge = size > FILE_BYTES_MAX;
+      if (!isTooLarge) used.bytes += size;
+      const content = isTooLarge ? unreadable(FILE_TOO_LARGE) : await readEntry(archive, entry, passwords);
       if (exceedsLimits(used)) {
-        yield unreadable(
-          name,
-          `more than ${FILES_MAX} files or 256 MB unpacked: import them in several parts`,
-        );
+        yield { name, ...unreadable(ARCHIVE_TOO_LARGE) };
         return;
       }
-      if (typeof content === 'string') yield unreadable(name, content);
-      else if (isZip(content) && depth < DEPTH_MAX) yield* walkArchive(content, `${name}/`, depth + 1, walk);
-      else yield { name, bytes: content, problem: '' };
+      if (content.bytes && isZip(content.bytes) && depth < DEPTH_MAX)
+        yield* walkArchive(content.bytes, `${name}/`, depth + 1, walk);
+      else yield { name, ...content };
       if (exceedsLimits(used)) return;
     }
   } catch (error) {
-    const { message } = error as Error;
-    const problem = /^strong encryption/.test(message) ? STRONG_ENCRYPTION : `damaged: ${message}`;
-    yield unreadable(folder === '' ? 'ZIP' : folder.slice(0, -1), problem);
+    yield { name: folder === '' ? 'ZIP' : archiveName, ...unreadable(describeArchiveError(error as Error)) };
   }
 }
 
-const UNSUPPORTED_COMPRESSION =
-  'its compression method is not supported: create the ZIP file again with Deflate';
+/** The errors of yauzl have no codes, so only the message tells them apart. */
+const describeArchiveError = ({ message }: Error): string =>
+  /^strong encryption/.test(message) ? STRONG_ENCRYPTION : `damaged: ${message}`;
 
-/** Returns the content, or an error text. Adds the entry's size to `used`. */
-async function readEntry(
-  archive: Archive,
-  entry: Entry,
-  passwords: readonly string[],
-  used: Usage,
-): Promise<Buffer | string> {
-  // Unpacking stops at the declared size, so an entry gains nothing by understating it.
-  const size = Math.max(entry.uncompressedSize, entry.compressedSize);
-  if (size > FILE_BYTES_MAX) return 'larger than 10 MB, which is too large for a key file';
-  used.bytes += size;
+async function readEntry(archive: Archive, entry: Entry, passwords: readonly string[]): Promise<Content> {
   const raw = await archive
     .openReadStreamPromise(entry, { decodeFileData: false })
     .then(buffer)
-    .catch((error: Error) => `damaged: ${error.message}`);
-  if (typeof raw === 'string') return raw;
-  if (!entry.isEncrypted())
-    return (await unpack({ ...entry, bytes: raw }, entry)) ?? 'damaged: its checksum does not match';
-  if (passwords.length === 0) return 'the ZIP file is password-protected: enter its password';
+    .then(readable, (error: Error) => unreadable(`damaged: ${error.message}`));
+  if (raw.bytes === null) return raw;
+  if (!entry.isEncrypted()) {
+    const content = await unpack({ ...entry, bytes: raw.bytes }, entry);
+    return content ?? unreadable('damaged: its checksum does not match');
+  }
+  if (passwords.length === 0) return unreadable('the ZIP file is password-protected: enter its password');
   for (const password of passwords.flatMap(passwordEncodings)) {
-    const decrypted = await decryptEntry(entry, raw, password);
+    const decrypted = await decryptEntry(entry, raw.bytes, password);
     const content = decrypted && (await unpack(decrypted, entry));
     if (content !== null) return content;
   }
-  return 'the password of the ZIP file is incorrect, or the file is damaged';
+  return unreadable('the password of the ZIP file is incorrect, or the file is damaged');
 }
 
-async function unpack(packed: DecryptedEntry, entry: Entry): Promise<Buffer | string | null> {
-  return canUnpack(packed) ? await unpackEntry(packed, entry) : UNSUPPORTED_COMPRESSION;
+/** Returns null if the size or checksum does not match, which may be due to a wrong password. */
+async function unpack(packed: DecryptedEntry, entry: Entry): Promise<Content | null> {
+  if (!canUnpack(packed)) return unreadable(UNSUPPORTED_COMPRESSION);
+  const bytes = await unpackEntry(packed, entry);
+  return bytes && readable(bytes);
 }
