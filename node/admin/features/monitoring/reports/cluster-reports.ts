@@ -10,7 +10,13 @@ import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { createFlowQuery, type FlowRange } from '#node/history/traces/flow/flow-steps.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { addCounts, emptyCounts, type Period } from './count-rows.ts';
-import { addRow, type LocalReport, type LocalReports, MONTH_REPORT, STEPS_REPORT } from './local-reports.ts';
+import {
+  type LocalReport,
+  type LocalReports,
+  MONTH_REPORT,
+  RowTotals,
+  STEPS_REPORT,
+} from './local-reports.ts';
 import { findGaps, loadMembershipHistory, type MembershipDeps } from './report-gaps.ts';
 import { type ReportDirection, sumCounts } from './report-methods.ts';
 import { addMonths, monthStartMs, toMonth, utcOffsetMinutes } from './report-month.ts';
@@ -55,10 +61,11 @@ export async function buildMonthlyReport(
 
 /** Outgoing rows come first, and the largest of each direction. */
 function mergeRows(parts: readonly LocalReport[]) {
-  const merged = new Map<string, LocalReport['rows'][number]>();
+  const merged = new RowTotals();
   for (const { direction, domain, counts } of parts.flatMap(({ rows }) => rows))
-    addRow(merged, direction, domain, counts);
-  return [...merged.values()]
+    merged.add(direction, domain, counts);
+  return merged
+    .rows()
     .map(({ direction, domain, counts }) => ({ direction, domain, ...sumCounts([counts]) }))
     .filter(({ total }) => total > 0)
     .sort(

@@ -62,21 +62,21 @@ export function createLocalReports(
   tally: ReportTally,
   findOrganisation: (address: string) => string | null,
 ): LocalReports {
-  async function loadRows(counts: CountReader, { month, by: groupBy, organisation }: MonthQuery) {
-    const rows = new Map<string, Row>();
-    await counts.scanMonth(month, ([direction, internal, external], delta) => {
+  async function loadRows(reader: CountReader, { month, by: groupBy, organisation }: MonthQuery) {
+    const totals = new RowTotals();
+    await reader.scanMonth(month, ([direction, internal, external], delta) => {
       if (organisation !== null && findOrganisation(`x@${internal}`) !== organisation) return;
-      addRow(rows, direction, groupBy === 'internal' ? internal : external, delta);
+      totals.add(direction, groupBy === 'internal' ? internal : external, delta);
     });
     return REPORT_DIRECTIONS.flatMap((direction) =>
-      keepLargestRows([...rows.values()].filter((row) => row.direction === direction)),
+      keepLargestRows(totals.rows().filter((row) => row.direction === direction)),
     );
   }
 
-  async function loadSteps(counts: CountReader, { firstHour, stepHours, steps: length }: StepsQuery) {
+  async function loadSteps(reader: CountReader, { firstHour, stepHours, steps: length }: StepsQuery) {
     const steps = Array.from({ length }, () => ({ outgoing: emptyCounts(), incoming: emptyCounts() }));
     const domains = emptyCounts();
-    await counts.scanHours(firstHour, firstHour + length * stepHours, (hour, kind, delta) => {
+    await reader.scanHours(firstHour, firstHour + length * stepHours, (hour, kind, delta) => {
       const step = steps[Math.floor((hour - firstHour) / stepHours)]!;
       addCounts(kind === 'unencrypted' ? domains : step[kind], delta);
     });
@@ -86,36 +86,40 @@ export function createLocalReports(
 
   async function loadReport(
     query: MonthQuery | StepsQuery,
-    loadPart: (counts: CountReader) => Promise<Partial<LocalReport>>,
+    loadPart: (reader: CountReader) => Promise<Partial<LocalReport>>,
   ): Promise<LocalReport | null> {
-    const counts = query.origin === undefined ? tally : await tally.findCopy(query.origin);
+    const reader = query.origin === undefined ? tally : await tally.findCopy(query.origin);
     return (
-      counts && {
+      reader && {
         rows: [],
         steps: [],
         unencrypted: [],
-        ...(await loadPart(counts)),
-        gaps: await counts.gaps(),
+        ...(await loadPart(reader)),
+        gaps: await reader.gaps(),
       }
     );
   }
 
   return {
-    month: (query) => loadReport(query, async (counts) => ({ rows: await loadRows(counts, query) })),
-    steps: (query) => loadReport(query, (counts) => loadSteps(counts, query)),
+    month: (query) => loadReport(query, async (reader) => ({ rows: await loadRows(reader, query) })),
+    steps: (query) => loadReport(query, (reader) => loadSteps(reader, query)),
   };
 }
 
-export function addRow(
-  rows: Map<string, Row>,
-  direction: ReportDirection,
-  domain: string | null,
-  delta: Counts,
-): void {
-  const key = JSON.stringify([direction, domain]);
-  const row = rows.get(key) ?? { direction, domain, counts: emptyCounts() };
-  rows.set(key, row);
-  addCounts(row.counts, delta);
+/** Adds up counts, with one row per direction and domain. */
+export class RowTotals {
+  readonly #rows = new Map<string, Row>();
+
+  add(direction: ReportDirection, domain: string | null, delta: Counts): void {
+    const key = JSON.stringify([direction, domain]);
+    const row = this.#rows.get(key) ?? { direction, domain, counts: emptyCounts() };
+    this.#rows.set(key, row);
+    addCounts(row.counts, delta);
+  }
+
+  rows(): Row[] {
+    return [...this.#rows.values()];
+  }
 }
 
 function keepLargestRows(rows: readonly Row[]): readonly Row[] {
