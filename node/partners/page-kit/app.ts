@@ -25,9 +25,11 @@ export interface PublicAppOptions {
   /** Null for plain HTTP. */
   readonly certificate: KeyPair | null;
   readonly SNICallback?: SniCallback | undefined;
-  /** A proxy in front of this listener terminates TLS. */
+  /** Browsers reach this listener through a proxy that terminates TLS, so it sends the headers for HTTPS. */
   readonly isBehindTls: boolean;
+  /** The site's settings, which all its listeners share. */
   readonly proxy: {
+    /** The site has a TLS proxy. Unlike `isBehindTls`, this also holds for the key server's plain HTTP listener. */
     readonly behindTls: boolean;
     readonly trustedProxies: readonly string[];
     readonly proxyProtocol?: readonly string[] | undefined;
@@ -38,22 +40,28 @@ export interface PublicAppOptions {
   readonly limits: Pick<FastifyServerOptions, 'bodyLimit' | 'requestTimeout' | 'routerOptions'>;
 }
 
-export function createPublicApp(site: PublicAppOptions): SwitchableApp {
-  const { certificate, SNICallback, isBehindTls, proxy, connections, limits } = site;
+export function createPublicApp(options: PublicAppOptions): SwitchableApp {
+  const { drill, certificate, SNICallback, isBehindTls, proxy, log, connections, limits } = options;
   const hasProxies = proxy.trustedProxies.length > 0;
   const trustProxy = hasProxies && [...proxy.trustedProxies];
-  const options = { ...limits, trustProxy, forceCloseConnections: true, schemaController: NO_ROUTE_SCHEMAS };
-  const app = createSwitchableApp(options, { minVersion: 'TLSv1.2', SNICallback }, certificate);
-  const perNetwork = proxy.behindTls || hasProxies ? Infinity : connections.perNetwork;
+  const serverOptions = {
+    ...limits,
+    trustProxy,
+    forceCloseConnections: true,
+    schemaController: NO_ROUTE_SCHEMAS,
+  };
+  const app = createSwitchableApp(serverOptions, { minVersion: 'TLSv1.2', SNICallback }, certificate);
+  const isProxied = proxy.behindTls || hasProxies;
+  const perNetwork = isProxied ? Infinity : connections.perNetwork;
   const openConnections = new OpenConnections({ ...connections, perNetwork });
   openConnections.attachTo(app.server);
-  requireProxyProtocol(app.server, proxy.proxyProtocol, site.log);
+  requireProxyProtocol(app.server, proxy.proxyProtocol, log);
   app.addHook('preClose', async () => openConnections.closeAll());
   app.addHook('onRequest', async (_request, reply) => {
     reply.headers(securityHeaders(app.server.isTls || isBehindTls, null)).header('cache-control', 'no-store');
   });
   app.get('/healthz', (request, reply) => {
-    const { status = 200, headers = {} } = site.drill?.(request.headers) ?? {};
+    const { status = 200, headers = {} } = drill?.(request.headers) ?? {};
     return reply
       .code(status)
       .headers(headers)

@@ -1,8 +1,8 @@
 /**
- * Discovers, caches and refreshes the MTA-STS policies of recipient domains (RFC 8461 §3, §5.1).
+ * Discovers, caches and renews the MTA-STS policies of recipient domains (RFC 8461 §3, §5.1).
  *
  * A cached policy applies until it expires, whatever DNS and HTTPS return; otherwise, blocking them would disable it.
- * Policies are therefore stored on disk and refreshed long before they expire. Delivery waits for a fetch only if no
+ * Policies are therefore stored on disk and renewed long before they expire. Delivery waits for a fetch only if no
  * policy is cached or a new one is announced. Without a valid policy, mail is delivered normally.
  */
 
@@ -15,10 +15,12 @@ import { openPolicyStore, type StoredPolicy } from './sts-policy-store.ts';
 
 const LOOKUP_TTL_MS = 60_000; // One DNS lookup serves all connections to a domain for this long.
 const FETCH_RETRY_MS = 300_000; // At least five minutes between attempts after a failure (RFC 8461 §3.3).
-const RENEW_MS = DAY_MS; // §3.3: refreshed daily, so that it never expires in the cache.
-const UNUSED_AFTER_MS = 30 * DAY_MS; // Unused policies are not refreshed. The next message fetches them again.
+const RENEW_AFTER_MS = DAY_MS; // §3.3: renewed daily, so that it never expires in the cache.
+const UNUSED_AFTER_MS = 30 * DAY_MS; // Unused policies are not renewed. The next message fetches them again.
 const FAILURES_MAX = 20_000;
 const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)*$/i;
+/** Matches the messages of Node.js and OpenSSL for a certificate that fails verification. */
+const CERTIFICATE_ERROR = /certificate|self.signed|altname/i;
 
 export interface StsPorts {
   /** Looks up TXT records. Rejects like `dns.resolveTxt`. */
@@ -36,7 +38,7 @@ export interface StsPorts {
 export interface StsPolicies {
   /** The domain's policy in `enforce` or `testing` mode, or null. Never rejects. */
   getPolicy(domain: string): Promise<StsPolicy | null>;
-  /** Refreshes the policies that are a day old, one at a time. Call periodically. */
+  /** Renews the policies that are a day old, one at a time. Call periodically. */
   renew(): Promise<void>;
 }
 
@@ -45,8 +47,8 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
   const cache = openPolicyStore(ports.path, now, log);
   const lookups = new Map<string, { atMs: number; policy: Promise<StoredPolicy | null> }>();
   const notBeforeMs = boundedCache<number>(FAILURES_MAX);
-  const needsRefresh = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
-    now() - fetchedAtMs >= Math.min(RENEW_MS, (maxAgeS * 1000) / 2);
+  const needsRenewal = ({ fetchedAtMs, maxAgeS }: StoredPolicy): boolean =>
+    now() - fetchedAtMs >= Math.min(RENEW_AFTER_MS, (maxAgeS * 1000) / 2);
 
   async function resolvePolicy(domain: string): Promise<StoredPolicy | null> {
     const cached = cache.getValid(domain);
@@ -54,7 +56,7 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
     const id = await lookUpPolicyId(domain);
     if (id === null) return cached;
     if (cached?.id !== id) return (await fetchPolicy(domain, id)) ?? cached;
-    if (needsRefresh(cached)) void fetchPolicy(domain, id);
+    if (needsRenewal(cached)) void fetchPolicy(domain, id);
     return cached;
   }
 
@@ -77,9 +79,9 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
       return null;
     }
     notBeforeMs.delete(domain);
-    const renewed = { id, ...policy, mx: [...policy.mx], fetchedAtMs: now(), usedAtMs: now() };
-    cache.put(domain, renewed);
-    return renewed;
+    const stored = { id, ...policy, mx: [...policy.mx], fetchedAtMs: now(), usedAtMs: now() };
+    cache.put(domain, stored);
+    return stored;
   }
 
   return {
@@ -96,7 +98,7 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
     },
     async renew() {
       for (const [domain, policy] of cache.all()) {
-        if (!needsRefresh(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= UNUSED_AFTER_MS)
+        if (!needsRenewal(policy) || now() - (policy.usedAtMs ?? policy.fetchedAtMs) >= UNUSED_AFTER_MS)
           continue;
         const id = await lookUpPolicyId(domain);
         if (id !== null) await fetchPolicy(domain, id);
@@ -107,6 +109,5 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
 
 function classifyFetchFailure(result: FetchResult): string {
   if (result.kind === 'ok') return 'sts-policy-invalid';
-  const isCertificate = /certificate|self.signed|altname/i.test(result.detail);
-  return isCertificate ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';
+  return CERTIFICATE_ERROR.test(result.detail) ? 'sts-webpki-invalid' : 'sts-policy-fetch-error';
 }

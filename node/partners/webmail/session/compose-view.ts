@@ -1,6 +1,6 @@
 /**
  * Renders the compose page for all routes that show it. Its form token is the same in every session of a mailbox, so a
- * partner who was signed out while writing can sign in again in another window and still send the text.
+ * user who was signed out while writing can sign in again in another window and still send the text.
  */
 
 import { createHmac } from 'node:crypto';
@@ -22,7 +22,7 @@ import { type DraftRef, newUploadId } from '#node/partners/webmail/compose/draft
 import { loadOriginal, type OriginalMessage } from '#node/partners/webmail/compose/original-message.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import { composePage } from '#node/partners/webmail/pages/compose-pages.ts';
-import { getPartner, LANGUAGE_HEADER, type Session, sessionTimeZone } from './session.ts';
+import { getUser, LANGUAGE_HEADER, type Session, sessionTimeZone } from './session.ts';
 
 const MESSAGE_BYTES_MAX = 256 * 1024; // A hundred pages.
 /** Senders of older messages are offered only when replying to one of them. */
@@ -49,7 +49,7 @@ export interface ComposeView {
     request: FastifyRequest,
     form: Pick<ComposeForm, 'kind' | 'about'>,
   ): Promise<OriginalMessage | null>;
-  /** The partner's name and address for the From field. */
+  /** The user's name and address for the From field. */
   getAuthor(original: OriginalMessage | null): Promise<Contact>;
   /** The recipients outside the organisation who will not receive this reply, or empty. */
   formatUnreachableRecipients(kind: ComposeForm['kind'], original: OriginalMessage | null): string;
@@ -77,7 +77,7 @@ export function createComposeView(session: Session): ComposeView {
   const listContacts = async () => knownContacts(await latestHeaders(session.getMailbox()), shared.domains);
   const formatUnreachableRecipients: ComposeView['formatUnreachableRecipients'] = (kind, original) => {
     if (original === null || (kind !== 'answer' && kind !== 'all')) return '';
-    return unreachableRecipients(kind, original, getPartner(session)).map(formatDisplayedAddress).join(', ');
+    return unreachableRecipients(kind, original, getUser(session)).map(formatDisplayedAddress).join(', ');
   };
   return {
     limits,

@@ -24,7 +24,7 @@ import { otherAccountPage } from '#node/partners/webmail/pages/compose-pages.ts'
 import { deriveId } from '#node/storage/spool/spool-id.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { type ComposeView, requestLanguage } from './compose-view.ts';
-import { getPartner, type Session } from './session.ts';
+import { getUser, type Session } from './session.ts';
 
 const UPLOADS_MAX = 10; // Concurrent uploads per session, each using a few MB of memory.
 
@@ -194,14 +194,14 @@ export class FormReceiver {
 
   /** Returns address keys. */
   async #listAllowedRecipients(original: OriginalMessage | null): Promise<string[]> {
-    const partner = getPartner(this.#session);
+    const user = getUser(this.#session);
     const originalAddresses = original
-      ? [original.header.writer, ...original.replyTo, ...internalCoRecipients(original.header, partner)]
+      ? [original.header.writer, ...original.replyTo, ...internalCoRecipients(original.header, user)]
       : [];
     const contacts = (await this.#view.listContacts()).map((contact) => contact.address);
     return [
       ...contacts,
-      ...originalAddresses.filter((recipient) => isInDomains(recipient, partner.domains)),
+      ...originalAddresses.filter((recipient) => isInDomains(recipient, user.domains)),
     ].map(addressKey);
   }
 }

@@ -11,7 +11,7 @@ import { webmailTexts } from '../mailbox/texts.ts';
 import { type ComposeView, createComposeView, requestLanguage } from './compose-view.ts';
 import { FormReceiver } from './form-receiver.ts';
 import { sendNotFound } from './message-request.ts';
-import { getPartner, listUncollectedNames, readVerifiedForm, type Session } from './session.ts';
+import { getUser, listUncollectedNames, readVerifiedForm, type Session } from './session.ts';
 
 export function serveCompose(root: FastifyInstance, session: Session): void {
   const composeView = createComposeView(session);
@@ -48,7 +48,7 @@ function serveForm(app: FastifyInstance, session: Session, composeView: ComposeV
       if (!original && !needsNoOriginal) return sendNotFound(session, request, reply);
       const initialValues =
         original && !savedDraft && form.kind !== 'new'
-          ? createInitialForm(form.kind, form.about, original.header, getPartner(session), original.replyTo)
+          ? createInitialForm(form.kind, form.about, original.header, getUser(session), original.replyTo)
           : form;
       const state = { form: initialValues, draft: savedDraft?.ref ?? NO_DRAFT, original };
       return await composeView.show(request, reply, 200, state);

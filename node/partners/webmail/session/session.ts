@@ -28,12 +28,17 @@ export interface SignInForm {
   readonly peer: string;
 }
 
-/** `expired` is about a code. `unavailable`: no gateway responded. `hasTwoFactor`: a code cannot replace the password. */
+/**
+ * - `wrong`: the password or code is incorrect.
+ * - `expired`: the code has expired.
+ * - `unavailable`: no gateway responded.
+ * - `hasTwoFactor`: the account has a second factor, so a code cannot replace its password.
+ */
 export type SignInRefusal = 'wrong' | 'expired' | 'unavailable' | 'hasTwoFactor';
 
 /** The calls that the front end makes to a session's process, as `POST /<name>` with JSON. */
 export interface SignInPort {
-  /** Allowed once; a refusal ends the process. */
+  /** Allowed once; a refusal ends the process. `secondFactor`: the user has yet to enter the second factor. */
   open(form: SignInForm): 'complete' | 'secondFactor' | SignInRefusal;
   /** Adds a method to an open session. */
   'add-method'(code: EnteredCode): 'complete' | SignInRefusal;
@@ -42,7 +47,7 @@ export interface SignInPort {
 }
 
 export interface Session {
-  /** `address` is as the partner typed it, and `peer` is the browser's IP address. Both are empty before signing in. */
+  /** `address` is as the user typed it, and `peer` is the browser's IP address. Both are empty before signing in. */
   readonly config: SessionConfig & {
     readonly address: string;
     readonly peer: string;
@@ -96,7 +101,7 @@ export const sessionTimeZone = ({ config }: Pick<Session, 'config'>): string =>
   config.shared.timeZone ?? 'UTC';
 
 /** The user's address and the organisation's domains. The address is known only after signing in. */
-export const getPartner = ({ config }: Session) => ({
+export const getUser = ({ config }: Session) => ({
   address: config.address,
   domains: config.shared.domains,
 });

@@ -1,6 +1,6 @@
 /**
  * Client for the identity provider: OpenID Connect Core 1.0 §3.1 authorization code flow with PKCE (RFC 7636), state
- * and nonce. `page` is the origin of the admin UI.
+ * and nonce.
  *
  * All requests go through the `fetch` process; the ID token's signature is verified here. The library is loaded on
  * first use. Functions reject with the underlying error, which `formatOidcError` formats as one line.
@@ -97,7 +97,7 @@ export function createCachedDiscovery(deps: SignInDeps): (provider: Provider) =>
 export async function createAuthorizationRequest(
   configuration: Configuration,
   { scopes, checkAccounts, acr = [] }: Provider,
-  { page, reauthenticate }: { page: string; reauthenticate: boolean },
+  { adminOrigin, reauthenticate }: { adminOrigin: string; reauthenticate: boolean },
 ): Promise<{ url: string; checks: OidcChecks }> {
   const oidc = await import('openid-client');
   const state = oidc.randomState();
@@ -107,7 +107,7 @@ export async function createAuthorizationRequest(
   const reauthParams = reauthenticate ? reauthenticationParams(configuration.serverMetadata()) : null;
   const prompt = [...(reauthParams?.prompts ?? []), ...(offlineParams?.prompts ?? [])].join(' ');
   const url = oidc.buildAuthorizationUrl(configuration, {
-    redirect_uri: page + RETURN_PATH,
+    redirect_uri: adminOrigin + RETURN_PATH,
     scope: [
       ...new Set(['openid', ...scopes.split(' ').filter(Boolean), ...(offlineParams?.scopes ?? [])]),
     ].join(' '),
@@ -120,7 +120,7 @@ export async function createAuthorizationRequest(
     ...offlineParams?.extra,
     ...reauthParams?.extra,
   });
-  return { url: url.href, checks: { page, state, nonce, verifier } };
+  return { url: url.href, checks: { page: adminOrigin, state, nonce, verifier } };
 }
 
 /** `query` is the query string that the browser returned with. */
@@ -128,10 +128,10 @@ export async function completeAuthorization(
   configuration: Configuration,
   { rolesClaim }: Provider,
   query: string,
-  { page, state, nonce, verifier }: OidcChecks,
+  { page: adminOrigin, state, nonce, verifier }: OidcChecks,
 ): Promise<ProviderUser> {
   const oidc = await import('openid-client');
-  const callbackUrl = new URL(page + RETURN_PATH);
+  const callbackUrl = new URL(adminOrigin + RETURN_PATH);
   callbackUrl.search = query;
   const tokens = await oidc.authorizationCodeGrant(configuration, callbackUrl, {
     pkceCodeVerifier: verifier,

@@ -71,7 +71,7 @@ export function createOidcSignIn(deps: SessionDeps, operators: OperatorsService)
       try {
         const configuration = await getConfiguration(provider);
         const { url, checks } = await createAuthorizationRequest(configuration, provider, {
-          page: origin,
+          adminOrigin: origin,
           reauthenticate: confirmedSessionId !== null,
         });
         const ticket = await sealTicket(deps, 'provider', {

@@ -71,7 +71,7 @@ async function mergeCa(
     return context.copy(source, { stream: ISSUING_STREAM, ...encodeEvent(issuingDecider, chosen) }, step);
   };
   // Only a CA that has once been chosen issues CRLs. The current one takes over again in the same batch.
-  await context.merge(
+  await context.applyRule(
     {
       merge: async (change) => [
         ...change,

@@ -55,7 +55,7 @@ export async function planCertificates(
 
 async function mergeCertificate(context: MergeContext, certificate: DivergedCertificate): Promise<void> {
   const { event, facts } = certificate;
-  await context.merge({ merge: async (change) => change }, await copyCertificate(context, certificate));
+  await context.applyRule({ merge: async (change) => change }, await copyCertificate(context, certificate));
   if (!isBlankCertificate(facts)) return;
   // Its owner was erased, so nobody has its key.
   const { ca, ledger } = context.deps;

@@ -54,7 +54,7 @@ export interface MergeContext {
   /** Whether the log has the first `copy` of the event, or the first event of its command. */
   isRecorded(source: DivergedEvent): Promise<boolean>;
   /** Appends the events that the rule returns for the change, with their secrets resealed. The change must be built with `copy`. */
-  merge(rule: Pick<MergeRule, 'merge' | 'finish'>, change: Change): Promise<void>;
+  applyRule(rule: Pick<MergeRule, 'merge' | 'finish'>, change: Change): Promise<void>;
 }
 
 export function createMergeContext(deps: EraseDeps, divergence: LocalDivergence, actor: Actor): MergeContext {
@@ -105,7 +105,7 @@ export function createMergeContext(deps: EraseDeps, divergence: LocalDivergence,
     },
     isRecorded: async (source) =>
       (await log.read(source.stream)).some((event) => event.id === copyId(source, 0)),
-    async merge(rule, change) {
+    async applyRule(rule, change) {
       const changeLog: MergeLog = {
         ...log,
         offlineEvents: (stream) => change.filter((event) => event.stream === stream),

@@ -48,7 +48,7 @@ export async function planMessageActions(context: MergeContext): Promise<MergeIt
         kind,
         sources: [source],
         state: (await context.isRecorded(source)) ? 'merged' : 'pending',
-        apply: () => context.merge({ merge: async () => change }, change),
+        apply: () => context.applyRule({ merge: async () => change }, change),
       });
     }
   }

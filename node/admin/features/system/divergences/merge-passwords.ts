@@ -1,6 +1,6 @@
 /**
- * Merges PDF passwords and webmail accounts by the rules for those that were made offline. They still open the messages
- * that were sent with them, but are not used for new ones.
+ * Merges the PDF passwords and webmail accounts of a diverged history into the current log, using the rules for offline
+ * changes. A merged password still opens the messages that were sent with it, but is not used for new ones.
  */
 import { hash } from 'node:crypto';
 import { BATCH_EVENTS_MAX, type NewEvent } from '#consensus/event-log.ts';
@@ -30,6 +30,8 @@ import type { MergeContext, MergeItem } from './merge-context.ts';
 const NUMBER_DIGITS = 11; // Hexadecimal. The number stays below 2^48, like those of passwords that are made offline.
 /** Leaves room for the events that the merge adds. */
 const ACCOUNT_EVENTS_MAX = BATCH_EVENTS_MAX - 2;
+/** Gives an event that the merge adds an ID of its own. Step 0 is the copy of the source event. */
+const ADDED_EVENT_STEP = 1;
 
 export async function planPdfPasswords(context: MergeContext): Promise<MergeItem[]> {
   const items: MergeItem[] = [];
@@ -67,14 +69,14 @@ export function createPdfRule({ deps }: MergeContext): Pick<MergeRule, 'merge'> 
 function mergePdfPassword(context: MergeContext, source: DivergedEvent, copy: NewEvent): Promise<void> {
   const at = Math.max(source.atMs, context.deps.nowMs());
   const voided = encodeEvent(pdfPairDecider, { type: 'PdfPasswordVoided', by: 'operator', at });
-  const merge: MergeRule['merge'] = async (change, log) => {
+  const buildEvents: MergeRule['merge'] = async (change, log) => {
     const events = await createPdfRule(context).merge(change, log);
     const isCurrent = decodeAll<PdfPairEvent>(pdfPairDecider, events).some(
       (event) => event.type === PDF_PASSWORD_EVENT && event.supersededAt === undefined,
     );
-    return isCurrent ? [...events, context.copy(source, voided, 1)] : events;
+    return isCurrent ? [...events, context.copy(source, voided, ADDED_EVENT_STEP)] : events;
   };
-  return context.merge({ merge }, [copy]);
+  return context.applyRule({ merge: buildEvents }, [copy]);
 }
 
 /**
@@ -114,15 +116,15 @@ async function mergeAccount(context: MergeContext, sources: readonly DivergedEve
   const change: Change = [context.copy(first), ...sources.slice(1).map((source) => context.copy(source))];
   const recovered = encodeEvent(webmailAccountDecider, { type: 'WebmailAccountRecovered', at: first.atMs });
   const rule = webmailMergeRule(context.deps);
-  const merge: MergeRule['merge'] = async (_, log) => {
+  const buildEvents: MergeRule['merge'] = async (_, log) => {
     const stored = await log.read(first.stream);
     const { address } = foldStream(webmailAccountDecider, [...stored, ...change]);
     if (stored.length !== first.version - 1 || (await log.isErased(address))) return [];
     // Given the opening event, the rule merges the account's whole history, and closes it if an operator closed the address.
     const events = first.kind === ACCOUNT_OPENED ? await rule.merge([change[0]], log) : change;
-    return [...events, context.copy(first, recovered, 1)];
+    return [...events, context.copy(first, recovered, ADDED_EVENT_STEP)];
   };
-  await context.merge({ merge }, change);
+  await context.applyRule({ merge: buildEvents }, change);
 }
 
 /** Discards the mailbox that the webmail servers still have for an erased address, unless the current log has the account. */

@@ -67,7 +67,7 @@ async function mergeKey(
     if (isMerged || !(await context.isRecorded(certificate.event)))
       copies.push(...(await copyCertificate(context, certificate)));
   const rule = keyMergeRule(context.deps);
-  await context.merge(
+  await context.applyRule(
     {
       ...rule,
       merge: async (change, log) =>

@@ -191,7 +191,7 @@ async function planUnknownKey(
   const change: Change = [context.copy(source), context.copy(first, {}, source.version)];
   const merge = async (): Promise<Change> =>
     (await context.log.read(first.stream)).length > 0 ? [change[0]] : [change[1]!, change[0]];
-  return { state: 'pending', apply: () => context.merge({ merge }, change) };
+  return { state: 'pending', apply: () => context.applyRule({ merge }, change) };
 }
 
 function isBlockedImport(first: DivergedEvent, source: DivergedEvent): boolean {
@@ -245,7 +245,7 @@ async function planVoiding(context: MergeContext, source: DivergedEvent): Promis
   if (source.isErased) return null;
   const rule = createPdfRule(context);
   const change: Change = [context.copy(source)];
-  const apply = (): Promise<void> => context.merge(rule, change);
+  const apply = (): Promise<void> => context.applyRule(rule, change);
   if (await context.isRecorded(source)) return { state: 'merged', apply };
   return (await rule.merge(change, context.log)).length > 0 ? { state: 'pending', apply } : null;
 }

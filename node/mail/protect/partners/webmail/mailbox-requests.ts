@@ -25,6 +25,9 @@ import { type AccountPorts, allowsCode, ensureAccount } from './ensure-account.t
 import { postponeNotification } from './notify-recipient.ts';
 import { isUndisclosedTo, type UndisclosedPasswordPorts } from './undisclosed-password.ts';
 
+/** `password` and `numericPassword` name a password by its version in the account's stream, which starts at 1. */
+const NO_VERSION = 0;
+
 export type MailboxHandler = (request: MailboxRequest) => Promise<MailboxResponse>;
 
 type MailboxPorts = AccountPorts &
@@ -60,7 +63,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
 
 interface PasswordDelivery {
   /** The account has a password, and it opens this message. */
-  readonly usesPassword: boolean;
+  readonly opensMessage: boolean;
   readonly isSentBySms: boolean;
   /** The password was made for this message, or its sender has not been given it yet. */
   readonly isNew: boolean;
@@ -73,14 +76,15 @@ async function deliverPasswordIfNeeded(
   request: MailboxRequest,
 ): Promise<PasswordDelivery | null> {
   const { spoolId, sender, reset, signIn = DEFAULT_SIGN_IN } = request;
-  const usesPassword = hasPassword(account) && signIn.includes('password');
-  const isIssuedNow = reset || account.spoolId === spoolId;
-  const deliversPassword = usesPassword || (isIssuedNow && hasPassword(account));
-  if (!deliversPassword) return { usesPassword, isSentBySms: false, isNew: false };
+  if (!hasPassword(account)) return { opensMessage: false, isSentBySms: false, isNew: false };
+  const opensMessage = signIn.includes('password');
+  // A password that was just generated is delivered even if this message cannot be opened with it.
+  const isJustGenerated = reset || account.spoolId === spoolId;
+  if (!opensMessage && !isJustGenerated) return { opensMessage, isSentBySms: false, isNew: false };
   if (!(await deliverMailboxPassword(ports, account, sender))) return null;
   const isSentBySms = await sendMailboxPasswordBySms(ports, account, request);
   const isNew = account.spoolId === spoolId || (await isUndisclosedTo(ports, account, sender));
-  return { usesPassword, isSentBySms, isNew };
+  return { opensMessage, isSentBySms, isNew };
 }
 
 /** Also postpones the recipient's notification, if it can be combined with that of an earlier message. */
@@ -88,12 +92,12 @@ async function buildReadyResponse(
   ports: MailboxPorts,
   account: WebmailAccount,
   { spoolId, sender, language, hasProof, signIn = DEFAULT_SIGN_IN }: MailboxRequest,
-  { usesPassword, isSentBySms, isNew }: PasswordDelivery,
+  { opensMessage, isSentBySms, isNew }: PasswordDelivery,
   senderLanguage: MailboxResponse['senderLanguage'],
 ): Promise<MailboxResponse> {
   const { models } = ports;
   const { webmail, pdf } = models;
-  const { chosenAt, password, handedOver } = account;
+  const { chosenAt, password: passwordVersion, handedOver } = account;
   const partnerLanguage = resolvePartnerLanguage(models, account, sender, language);
   const link = await buildLinkFacts(ports, account, signIn);
   const isPasswordOnly = signIn.length > 0 && !allowsCode(signIn);
@@ -111,10 +115,10 @@ async function buildReadyResponse(
     record: toMailboxRecord(account, partnerLanguage),
     servers: webmail.servers().map(({ name }) => name),
     stream: accountStream(account),
-    password,
-    isCodeOnly: usesPassword ? undefined : true,
+    password: passwordVersion,
+    isCodeOnly: opensMessage ? undefined : true,
     isNew,
-    isRenewed: password !== (account.firstPassword ?? account.opened),
+    isRenewed: passwordVersion !== (account.firstPassword ?? account.opened),
     hasOwnPassword: chosenAt !== null,
     sharedBy: handedOver || isSentBySms || pdf.policy.delivery === 'messenger' ? null : account.sender,
     delivery: pdf.policy.delivery === 'sms' && !isSentBySms ? 'sender' : pdf.policy.delivery,
@@ -130,7 +134,7 @@ async function buildReadyResponse(
 async function buildLinkFacts(ports: MailboxPorts, account: WebmailAccount, signIn: readonly SignInMethod[]) {
   const { pdfKeys } = ports;
   const { opened: createdVersion, password: version, chosenAt } = account;
-  const withoutLink = { opened: createdVersion, linkKey: null, numericPassword: 0 };
+  const withoutLink = { opened: createdVersion, linkKey: null, numericPassword: NO_VERSION };
   if (!allowsCode(signIn) && !serversSupportSignInMethods(ports)) return withoutLink;
   // The secret is created on first use, which needs a writable event log.
   const linkKey = await pdfKeys.signInSecret({ purpose: 'links' }).catch((error: unknown) => {
@@ -139,7 +143,7 @@ async function buildLinkFacts(ports: MailboxPorts, account: WebmailAccount, sign
   });
   const stream = accountStream(account);
   const isNumeric = chosenAt === null && /^\d+$/.test(await pdfKeys.webmailPassword({ stream, version }));
-  const facts = { opened: createdVersion, linkKey, numericPassword: isNumeric ? version : 0 };
+  const facts = { opened: createdVersion, linkKey, numericPassword: isNumeric ? version : NO_VERSION };
   if (!allowsCode(signIn)) return facts;
   const publicKeys = await pdfKeys.webmailCodeKeys({ stream, createdVersion });
   return { ...facts, codes: { publicKeys } };
