@@ -9,7 +9,7 @@ const SCHEMA_VERSION_MAX = 2 ** 32 - 1; // Schema versions are stored in 32 bits
 
 /** Exceeding a limit is a `too-large` error for the caller to handle. A malformed batch is a TypeError. */
 export function checkBatch(batch: readonly NewEvent[]): void {
-  if (batch.length === 0) throw new TypeError('a batch has at least one event');
+  if (batch.length === 0) throw new TypeError('a batch must have at least one event');
   if (batch.length > BATCH_EVENTS_MAX) throw tooLargeError(`${batch.length} events`, BATCH_EVENTS_MAX);
   let bytes = 0;
   const ids = new Set<string>();
@@ -29,10 +29,10 @@ function checkEvent(newEvent: NewEvent): void {
   }
   checkText('reason', newEvent.reason, REASON_BYTES_MAX);
   if (!Number.isInteger(newEvent.schema) || newEvent.schema < 0 || newEvent.schema > SCHEMA_VERSION_MAX) {
-    throw new TypeError(`schema ${newEvent.schema} of an event`);
+    throw new TypeError(`invalid event schema ${newEvent.schema}`);
   }
   if (!Number.isSafeInteger(newEvent.atMs) || newEvent.atMs < 0)
-    throw new TypeError(`time ${newEvent.atMs} of an event`);
+    throw new TypeError(`invalid event time ${newEvent.atMs}`);
   if (newEvent.payload.length > PAYLOAD_BYTES_MAX) {
     throw tooLargeError(`a payload of ${newEvent.payload.length} bytes`, PAYLOAD_BYTES_MAX);
   }

@@ -102,7 +102,7 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
   const readText = (expected?: string): string => {
     const from = offset + LENGTH_BYTES;
     offset = from + record.readUInt32BE(offset);
-    if (offset > end) throw new RangeError('event record: text beyond its end');
+    if (offset > end) throw new RangeError('event record: text extends past the end');
     return expected !== undefined && equalsAscii(record, from, offset, expected)
       ? expected
       : record.toString('utf8', from, offset);
@@ -116,7 +116,7 @@ function decodeFields(record: Buffer, hints: DecodeHints | null): StoredEvent {
   const reason = readText(previousEvent?.reason);
   const payloadOffset = offset + HASH_BYTES + LENGTH_BYTES;
   if (payloadOffset > end || record.readUInt32BE(payloadOffset - LENGTH_BYTES) !== end - payloadOffset) {
-    throw new RangeError('event record: payload length');
+    throw new RangeError('event record: invalid payload length');
   }
   // Plain Uint8Arrays, because a Buffer costs twice as much. Reading `buffer` calls into the runtime, so do it once.
   const { buffer, byteOffset } = record;

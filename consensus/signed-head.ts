@@ -59,7 +59,7 @@ function formatHead(head: Unsigned): string {
     ...(head.statement === undefined ? [] : [head.statement]),
   ];
   if (fields.some((field) => String(field).includes('\n')))
-    throw new TypeError('a line feed in a signed head');
+    throw new TypeError('a signed head must not contain a line feed');
   return `${fields.join('\n')}\n`;
 }
 

@@ -26,7 +26,7 @@ const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/; // Safe as a file name.
 export function createSnapshotStore(logFolder: string, store: LevelStore): SnapshotStore {
   const folder = join(logFolder, FOLDER);
   const snapshotPath = (name: string): string => {
-    if (!NAME_PATTERN.test(name)) throw new TypeError(`snapshot name ${JSON.stringify(name)}`);
+    if (!NAME_PATTERN.test(name)) throw new TypeError(`invalid snapshot name ${JSON.stringify(name)}`);
     return join(folder, name);
   };
   return {

@@ -166,7 +166,7 @@ export class ReadModels implements Projection<SavedModels> {
   /** Throws on a gap in the positions, since an incomplete fold would serve the wrong policy. */
   apply(event: RecordedEvent): void {
     if (event.position !== this.position + 1n) {
-      throw new Error(`event ${event.position} after ${this.position}`);
+      throw new Error(`unexpected event ${event.position} after ${this.position}`);
     }
     this.applyProvisional(event);
     this.position = event.position;

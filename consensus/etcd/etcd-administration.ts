@@ -71,7 +71,7 @@ export class EtcdAdministration {
       if (!mayBeApplied && !(error instanceof EtcdRefusal && error.reason === 'exists')) throw error;
     }
     const found = (await this.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
-    if (!found) throw new QuorumError('unclear', `whether ${peerUrl} was added is not known`);
+    if (!found) throw new QuorumError('unclear', `cannot determine whether ${peerUrl} was added`);
     return found;
   }
 

@@ -14,7 +14,7 @@ export class KeySpace {
 
   /** For example `/sealgate/<clusterId>/`. Must not be empty, or a range could cover all keys on the server. */
   constructor(prefix: string) {
-    if (prefix === '') throw new RangeError('the prefix of the keys is empty');
+    if (prefix === '') throw new RangeError('the key prefix is empty');
     this.prefix = prefix;
   }
 

@@ -182,7 +182,7 @@ export class FieldReader {
 
   #take(length: number): Uint8Array {
     const end = this.#offset + length;
-    if (end > this.#bytes.length) throw new ProtobufError('a field ends beyond its message');
+    if (end > this.#bytes.length) throw new ProtobufError('a field extends past the end of the message');
     const taken = this.#bytes.subarray(this.#offset, end);
     this.#offset = end;
     return taken;
@@ -195,7 +195,7 @@ export class FieldReader {
     let high = 0n;
     for (let count = 0; count < VARINT_BYTES_MAX; count += 1) {
       const byte = this.#bytes[this.#offset++];
-      if (byte === undefined) throw new ProtobufError('a number ends beyond its message');
+      if (byte === undefined) throw new ProtobufError('a number extends past the end of the message');
       if (count < 7) {
         low += (byte & 0x7f) * scale;
         scale *= 128;

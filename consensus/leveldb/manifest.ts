@@ -91,6 +91,6 @@ function* readFileChanges(edit: Buffer): Generator<{ change: 'added' | 'deleted'
       readNumber(); // File size.
       skipText(); // Smallest key.
       skipText(); // Largest key.
-    } else throw new RangeError(`manifest: tag ${tag}`);
+    } else throw new RangeError(`manifest: unknown tag ${tag}`);
   }
 }

@@ -57,7 +57,8 @@ function readHandle(bytes: Uint8Array, position: number): [BlockHandle, number] 
 
 function verifyChecksum(file: Buffer, { offset, size }: BlockHandle): void {
   const end = offset + size;
-  if (end + TRAILER_BYTES > file.length) throw new RangeError(`block at ${offset} beyond the file`);
+  if (end + TRAILER_BYTES > file.length)
+    throw new RangeError(`block at ${offset} extends past the end of the file`);
   if (maskedCrc32c(file, offset, end + 1) !== file.readUInt32LE(end + 1)) {
     throw new RangeError(`block at ${offset} has a wrong checksum`);
   }

@@ -88,7 +88,7 @@ export function decodeAck(value: Uint8Array): Ack | null {
 
 function headFields({ position, hash, generation }: Head): object {
   const seq = Number(position);
-  if (!Number.isSafeInteger(seq)) throw new RangeError(`position ${position} has no exact number`);
+  if (!Number.isSafeInteger(seq)) throw new RangeError(`position ${position} is not a safe integer`);
   return { seq, hash: Buffer.from(hash).toString('hex'), gen: generation };
 }
 

@@ -22,7 +22,7 @@ export function parseCanonicalJson(octets: Uint8Array): unknown {
 function canonicalText(value: unknown): string {
   switch (typeof value) {
     case 'string':
-      if (!value.isWellFormed()) throw new TypeError('a lone surrogate has no UTF-8');
+      if (!value.isWellFormed()) throw new TypeError('a lone surrogate cannot be encoded as UTF-8');
       return JSON.stringify(value);
     case 'boolean':
       return value ? 'true' : 'false';
@@ -32,7 +32,7 @@ function canonicalText(value: unknown): string {
     case 'object':
       return value === null ? 'null' : canonicalObject(value);
     default:
-      throw new TypeError(`${typeof value} has no canonical JSON`);
+      throw new TypeError(`${typeof value} cannot be encoded as canonical JSON`);
   }
 }
 
@@ -40,7 +40,7 @@ function canonicalObject(value: object): string {
   if (Array.isArray(value)) return `[${value.map(canonicalText).join(',')}]`;
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== null) {
-    throw new TypeError('only plain objects have canonical JSON');
+    throw new TypeError('only plain objects can be encoded as canonical JSON');
   }
   const fields: string[] = [];
   for (const [name, field] of Object.entries(value).sort(byCodeUnits)) {

@@ -38,7 +38,7 @@ export function* applyEdits(
   let offset = header.start;
   for (const edit of inPlaceEdits) {
     if (edit.start < offset || edit.end > header.end)
-      throw new RangeError('header edits overlap or leave the header');
+      throw new RangeError('header edits overlap or extend past the header');
     if (edit.start > offset) yield octets.slice(offset, edit.start);
     if (edit.kind === 'replace') yield edit.bytes;
     offset = edit.end;

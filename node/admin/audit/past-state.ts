@@ -44,7 +44,7 @@ export async function getStateAt(fold: LogFold, moment: PointInTime): Promise<Pa
 export async function getChangesBetween(fold: LogFold, from: PointInTime, to: PointInTime): Promise<Changes> {
   const before = await getStateAt(fold, from);
   if (to && !('position' in to) && to.atMs < (before.atMs ?? 0))
-    throw new PointInTimeError('the second moment is before the first');
+    throw new PointInTimeError('the end time is before the start time');
   const causes = new RowCauses(fold);
   await fold.advanceTo(to, ({ stream, position, atMs, kind, actor, reason }) =>
     causes.record(stream, { position: String(position), atMs, kind, actor, reason }),

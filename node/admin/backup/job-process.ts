@@ -157,7 +157,7 @@ async function startUnit(request: JobRequest, signal: AbortSignal): Promise<JobP
     await end();
     await sleep(RETRY_MS, null, { signal });
   }
-  throw new BackupError('The backup service does not start. See journalctl -u sealgate-backup.');
+  throw new BackupError('The backup service failed to start. See journalctl -u sealgate-backup.');
 }
 
 async function connectToService(): Promise<Socket> {

@@ -141,6 +141,6 @@ function readObject(pdf: Buffer, offset: number): PdfObject {
   const start = offset + parser.position + 1;
   const end = start + asNumber(getEntry(dictionary, 'Length'));
   if (end < start || pdf.toString('latin1', end, end + STREAM_END.length) !== STREAM_END)
-    throw new SyntaxError('a stream without its end');
+    throw new SyntaxError('unterminated stream');
   return { dictionary, stream: pdf.subarray(start, end), end: end + STREAM_END.length };
 }

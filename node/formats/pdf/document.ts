@@ -176,6 +176,6 @@ function subsetTag(index: number): string {
 }
 
 function requireAsciiUrl(address: string): string {
-  if (!/^[\x21-\x7e]+$/.test(address)) throw new Error('a link is ASCII without spaces');
+  if (!/^[\x21-\x7e]+$/.test(address)) throw new Error('a link must be ASCII without spaces');
   return address;
 }

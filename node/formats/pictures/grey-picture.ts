@@ -37,7 +37,7 @@ const toGrey = (red: number, green: number, blue: number): number =>
 
 function fromRgb({ width, height }: Dimensions, samples: Uint8Array, channels: number): GreyPicture {
   const pixels = new Uint8Array(width * height);
-  if (samples.length < pixels.length * channels) throw new RangeError('the picture is cut off');
+  if (samples.length < pixels.length * channels) throw new RangeError('the picture is truncated');
   for (let to = 0, from = 0; to < pixels.length; to += 1, from += channels)
     pixels[to] = toGrey(samples[from]!, samples[from + 1]!, samples[from + 2]!);
   return { width, height, pixels };

@@ -29,7 +29,7 @@ export async function claimDataFolder({ layout }: ProcessContext, names: readonl
   // Detects a running version that predates these locks.
   if (!isLocked(root, 'ledger') && (await isListening({ path: layout.ledgerSocket })))
     throw new DataFolderInUseError(
-      `Another Sealgate runs on the data folder ${root}, of an earlier version. Stop it first.`,
+      `An earlier version of Sealgate is running on the data folder ${root}. Stop it first.`,
     );
 }
 

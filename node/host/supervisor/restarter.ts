@@ -51,7 +51,9 @@ export class Restarter {
   loadSettings(): Settings {
     const settings = this.#supervisor.readSettings();
     if (settings.data !== this.#context.layout.root)
-      throw new Error('data: another data folder needs a restart of the whole gateway, on its machine.');
+      throw new Error(
+        'data: changing the data folder requires a restart of the whole gateway, on its machine.',
+      );
     this.#supervisor.useSettings(settings);
     this.#knownVersions.add(settings.fileVersion);
     return settings;

@@ -23,7 +23,7 @@ export async function prepareUnits(): Promise<number> {
     if (process.getuid?.() !== 0) throw new PermissionsError('Only root can set owners.');
     const layout = dataLayout(PACKAGE_DATA);
     if (isLocked(layout.root, 'start'))
-      throw new PermissionsError(`Sealgate runs on the data folder ${layout.root}. Stop it first.`);
+      throw new PermissionsError(`Sealgate is running on the data folder ${layout.root}. Stop it first.`);
     const users = readSystemUsers();
     await stopRootOwnedEtcd(layout);
     applyPermissions(layout, users);
@@ -45,7 +45,7 @@ function readSystemUsers(): SystemUsers {
     const [, , uid, gid] = lines.find(([name]) => name === systemUserName(principal)) ?? [];
     if (uid === undefined)
       throw new PermissionsError(
-        `There is no user ${systemUserName(principal)}. The Debian package makes it.`,
+        `There is no user ${systemUserName(principal)}. The Debian package creates it.`,
       );
     return [principal, { uid: Number(uid), gid: Number(gid) }];
   });

@@ -81,7 +81,7 @@ async function exchange(
       if (received.length < 2 || received.length < received.readUInt16BE(0) + 2) continue;
       const response = streamDecode(received);
       if (response?.id === id) return response;
-      throw new Error('the answer is not to this question');
+      throw new Error('the response does not match the query');
     }
     throw new Error('the resolver closed the connection');
   } finally {

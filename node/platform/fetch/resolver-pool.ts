@@ -92,7 +92,7 @@ class Connection {
           clearTimeout(timer);
           const [question] = packet.questions ?? [];
           if (question?.name.toLowerCase() === name.toLowerCase()) resolve(packet);
-          else reject(new Error('its answer is not to this question'));
+          else reject(new Error('its response does not match the query'));
         },
         reject(error) {
           clearTimeout(timer);
@@ -120,7 +120,7 @@ class Connection {
       const packet = tryDecode(this.#buffered.subarray(0, size));
       this.#buffered = this.#buffered.subarray(size);
       if (packet === null) {
-        this.#end(new Error('its answer cannot be read'));
+        this.#end(new Error('its response cannot be parsed'));
         return;
       }
       const id = packet.id ?? 0;

@@ -59,7 +59,7 @@ export function createSecureDns(resolver: ResolverAddress): SecureDns {
 
   return async (name, type) => {
     const packet = await query(name, type, AUTHENTIC_DATA).catch((error: Error) => {
-      throw new DnsError(`the resolver does not answer about ${name}: ${error.message}`);
+      throw new DnsError(`no response from the resolver for ${name}: ${error.message}`);
     });
     const rcode = readResponseCode(packet);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {

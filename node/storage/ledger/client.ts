@@ -161,7 +161,7 @@ function followLedger(
         if (stop.aborted) return;
         const first = chunk.events[0];
         if (first && first.position !== next)
-          throw new Error(`subscription: ${first.position} after ${next - 1n}`);
+          throw new Error(`subscription: unexpected event ${first.position} after ${next - 1n}`);
         try {
           await onChunk(chunk);
         } catch (error) {

@@ -115,7 +115,8 @@ export class Sealer {
   sealHeader(header: unknown): Buffer[] {
     const json = Buffer.from(JSON.stringify(header));
     const plain = Buffer.alloc(this.#reservedHeaderChunks * CHUNK_BYTES, SPACE);
-    if (json.length > plain.length - LENGTH_BYTES) throw new RangeError(`header of ${json.length} bytes`);
+    if (json.length > plain.length - LENGTH_BYTES)
+      throw new RangeError(`header is too large (${json.length} bytes)`);
     plain.writeUInt32BE(plain.length - LENGTH_BYTES);
     json.copy(plain, LENGTH_BYTES);
     const out = this.#preamble();
@@ -242,7 +243,8 @@ export async function openSealedFile<H>(
 function messageOctets(reader: DecryptingReader, base: number): Octets {
   const sizeBytes = reader.plainBytes - base;
   const checkRange = (start: number, end: number): void => {
-    if (start < 0 || end > sizeBytes || start > end) throw new RangeError(`bytes [${start}, ${end})`);
+    if (start < 0 || end > sizeBytes || start > end)
+      throw new RangeError(`invalid byte range [${start}, ${end})`);
   };
   return {
     sizeBytes,

@@ -19,7 +19,8 @@ const scratch = Buffer.alloc(BLOCK_BYTES + TEXT_BYTES_MAX);
 const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes, 'binary');
 
 function hashWithPad(key: string, pad: number, text: string): string {
-  if (text.length > TEXT_BYTES_MAX) throw new RangeError(`${text.length} bytes for a short HKDF`);
+  if (text.length > TEXT_BYTES_MAX)
+    throw new RangeError(`input of ${text.length} bytes is too long for a short HKDF`);
   for (let offset = 0; offset < BLOCK_BYTES; offset++)
     scratch[offset] = (offset < key.length ? key.charCodeAt(offset) : 0) ^ pad;
   for (let offset = 0; offset < text.length; offset++)

@@ -56,7 +56,8 @@ export const commands: Commands = {
     },
     async run({ api, print }, input) {
       const { phone, email, address, legalUrl, privacyUrl, footer, language, reason } = input;
-      if (input.logo && input.removeLogo) throw new UsageError('--logo and --remove-logo exclude each other');
+      if (input.logo && input.removeLogo)
+        throw new UsageError('--logo and --remove-logo are mutually exclusive');
       const domain =
         input.domain === '*' ? '*' : (URL.parse(`https://${input.domain}`)?.hostname ?? input.domain);
       const saved: Template =

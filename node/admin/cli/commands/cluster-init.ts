@@ -51,7 +51,7 @@ export const initCommand = command({
     const { print, settings } = context;
     checkExternalFlag({ hasFlag: external, isExternal: settings.cluster.external !== undefined });
     if (address !== undefined) {
-      if (keepSettings) throw new UsageError('--address and --keep-settings exclude each other');
+      if (keepSettings) throw new UsageError('--address and --keep-settings are mutually exclusive');
       return initWithAddress(context, { ...service, address, dryRun, reason });
     }
     const [strayOption] = Object.entries(service).find(([, value]) => value !== undefined) ?? [];

@@ -165,7 +165,7 @@ export const commands: Commands = {
         result,
         result.isEverywhere
           ? 'done'
-          : 'ended on this gateway only: the others follow when the log accepts changes again',
+          : 'ended on this gateway only: the others will follow once the event log is writable again',
       );
       return result.isEverywhere;
     },

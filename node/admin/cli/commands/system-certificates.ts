@@ -27,7 +27,7 @@ const scopeOptions = {
 };
 
 function withScope<T extends { shared: boolean; local: boolean }>({ shared, local, ...input }: T) {
-  if (shared && local) throw new UsageError('--shared and --local exclude each other');
+  if (shared && local) throw new UsageError('--shared and --local are mutually exclusive');
   return { ...input, shared: shared || local ? shared : undefined };
 }
 

@@ -105,7 +105,7 @@ async function startUnit({ folder, binary, args, environment }: EtcdCommand): Pr
     const [pid] = readOrEmpty(join(folder, PID_FILE)).split(' ');
     if (pid) return Number(pid);
   }
-  throw new Error('its service does not start; see journalctl -u sealgate-etcd');
+  throw new Error('its service failed to start; see journalctl -u sealgate-etcd');
 }
 
 /** The pid of the member started for this directory, or null if it is not running. */

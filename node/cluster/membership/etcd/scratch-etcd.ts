@@ -73,7 +73,7 @@ async function copyData(memberFolder: string, folder: string): Promise<void> {
   const { bavail, bsize } = await statfs(folder);
   const bytes = await folderSize(from);
   if (bavail * bsize < bytes + RESERVED_BYTES)
-    throw new Error(`there is no room for a copy of ${Math.ceil(bytes / 1024 / 1024)} MB`);
+    throw new Error(`not enough disk space for a copy of ${Math.ceil(bytes / 1024 / 1024)} MB`);
   await cp(from, join(folder, 'data'), { recursive: true, mode: constants.COPYFILE_FICLONE });
 }
 

@@ -76,7 +76,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     const command = { type: 'AdmitMember', member, role, at: atMs } as const;
     const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
     if (result.kind === 'refused') return refuse(asJoinRefusal(result.refusal));
-    if (result.state.status !== 'formed') throw new Error('a cluster without members has admitted one');
+    if (result.state.status !== 'formed') throw new Error('the admitting cluster has no members');
     const { generation, members } = result.state;
     const renewed = (request.witness ? renewalForWitness(result.state) : null) ?? result.state;
     const { authorities } = renewed;

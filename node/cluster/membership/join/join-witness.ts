@@ -66,7 +66,10 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   const token = parseJoinToken(options.token);
   if (!token) throw new ClusterError('refused', 'This is not a token: sealgate cluster token --role witness');
   if (existsSync(layout.ledger) && readdirSync(layout.ledger).length > 0) {
-    throw new ClusterError('refused', 'This data folder belongs to a gateway. A witness has one of its own.');
+    throw new ClusterError(
+      'refused',
+      'This data folder belongs to a gateway. A witness needs its own data folder.',
+    );
   }
   await checkEtcdBinary(settings.cluster.etcd.binary);
   const node = loadOrCreateNodeId(layout, settings.node);
@@ -80,7 +83,7 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
     if ((await getWitnessState(layout, file)) !== 'votes')
       throw new QuorumError(
         'unavailable',
-        'it does not reach the voters; check the etcd ports in both directions',
+        'it cannot reach the voters; check the etcd ports in both directions',
       );
   }).catch((error: Error) => {
     throw new ClusterError(
@@ -113,7 +116,7 @@ async function requestAsWitness(options: JoinOptions, token: JoinToken, node: st
     if (existsSync(layout.etcd)) renameSync(layout.etcd, `${layout.etcd}-removed-${Date.now()}`);
     throw new ClusterError(
       'refused',
-      'This witness was removed; what it had was moved aside. Make a new token and run this again.',
+      'This witness was removed, and its data was moved aside. Create a new token and repeat the command.',
     );
   }
 }

@@ -32,7 +32,7 @@ export function refusalError(refusal: JoinRefusal, detail: string, { atMs }: Can
       return refused(
         detail === 'external'
           ? 'The database of the cluster is an external etcd: set cluster.external in sealgate.yaml as on the other gateways, then join with the same token.'
-          : 'etcd runs inside the gateways of this cluster: take cluster.external out of sealgate.yaml, then join with the same token.',
+          : 'This cluster uses the built-in etcd: remove cluster.external from sealgate.yaml, then join with the same token.',
       );
     case 'not-a-voter':
       return refused(`That gateway does not vote and cannot admit others. Ask one of: ${detail}`);

@@ -191,11 +191,11 @@ async function draftSettingsEvents(
 /** The log records that an interrupted attempt chose the other kind of etcd. */
 function etcdKindMismatchError(isExternal: boolean): ClusterError {
   const previousKind = isExternal
-    ? 'an external etcd: set cluster.external again'
-    : 'etcd inside: take cluster.external out';
+    ? 'an external etcd. Set cluster.external again'
+    : 'the built-in etcd. Remove cluster.external';
   return new ClusterError(
     'refused',
-    `An interrupted attempt began this cluster with ${previousKind}, then init again.`,
+    `An interrupted attempt initialised this cluster with ${previousKind}, then repeat sealgate cluster init.`,
   );
 }
 

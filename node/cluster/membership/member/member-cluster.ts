@@ -165,7 +165,7 @@ export class MemberCluster implements ClusterPort {
     // In a network partition, each job would otherwise wait for a timeout, and delay the shutdown of its process.
     if (!this.#options.status().writable && this.#lease.untilNs < process.hrtime.bigint())
       return withQuorumErrors(
-        Promise.reject(new QuorumError('unavailable', 'this gateway has no lease now')),
+        Promise.reject(new QuorumError('unavailable', 'this gateway does not hold a lease')),
       );
     return withQuorumErrors(this.#lease.acquireJobLock(job));
   }

@@ -97,7 +97,7 @@ export class OwnLease {
     const { quorum, node, isMember } = this.#options;
     if (this.#lease === null) await this.renew();
     const lease = this.#lease;
-    if (lease === null) throw new QuorumError('unavailable', 'this gateway has no lease now');
+    if (lease === null) throw new QuorumError('unavailable', 'this gateway does not hold a lease');
     const key = LOCK_PREFIX + job;
     const read = [{ type: 'range' as const, key }];
     const firstEntry = ({ results }: Awaited<ReturnType<KeyValueQuorum['txn']>>) =>

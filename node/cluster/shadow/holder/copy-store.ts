@@ -149,7 +149,8 @@ export class CopyStore {
       this.#freeBytes = bavail * bsize;
       this.#freeCheckedMs = nowMs;
     }
-    if (this.#freeBytes - sizeBytes < this.#freeBytesMin) throw new CopyError('full', 'no room for copies');
+    if (this.#freeBytes - sizeBytes < this.#freeBytesMin)
+      throw new CopyError('full', 'not enough disk space for copies');
   }
 
   #getOrCreateFolder(owner: string, epoch: number): CopyFolder {

@@ -97,7 +97,7 @@ export class BerElement {
 
   boolean(): boolean {
     const content = this.#primitive();
-    if (content.length !== 1) throw new Asn1Error('malformed', 'BOOLEAN is one octet');
+    if (content.length !== 1) throw new Asn1Error('malformed', 'BOOLEAN must be one octet');
     return content[0] !== 0;
   }
 
@@ -229,10 +229,10 @@ function readRange(bytes: Uint8Array, start: number, end: number): ElementRange 
 
 /** X.690 §8.1.2, §8.1.3. `length` is null for the indefinite form; otherwise the content fits before `end`. */
 function readHeader(bytes: Uint8Array, start: number, end: number) {
-  if (start + 2 > end) throw new Asn1Error('truncated', 'the header of an element is cut off');
+  if (start + 2 > end) throw new Asn1Error('truncated', 'truncated element header');
   const tag = bytes[start] as number;
   if ((tag & 0x1f) === 0x1f) throw new Asn1Error('unsupported', 'tag number above 30');
-  if (tag === 0) throw new Asn1Error('malformed', 'end-of-contents where an element should be');
+  if (tag === 0) throw new Asn1Error('malformed', 'unexpected end-of-contents');
   const first = bytes[start + 1] as number;
   if (first === 0x80) {
     if ((tag & CONSTRUCTED) === 0) throw new Asn1Error('malformed', 'indefinite length of a primitive value');
@@ -243,11 +243,11 @@ function readHeader(bytes: Uint8Array, start: number, end: number) {
   if (first > 0x80) {
     const lengthBytes = first & 0x7f;
     contentStart += lengthBytes;
-    if (contentStart > end) throw new Asn1Error('truncated', 'the length of an element is cut off');
+    if (contentStart > end) throw new Asn1Error('truncated', 'truncated element length');
     length = readLength(bytes, start + 2, contentStart);
   }
   if (length > end - contentStart)
-    throw new Asn1Error('truncated', 'an element reaches beyond its container');
+    throw new Asn1Error('truncated', 'an element extends past the end of its container');
   return { contentStart, length };
 }
 
@@ -255,7 +255,7 @@ function readLength(bytes: Uint8Array, start: number, end: number): number {
   let length = 0;
   for (let i = start; i < end; i++) {
     if (end - i > LENGTH_BYTES_MAX && bytes[i] !== 0)
-      throw new Asn1Error('too-large', 'length of an element');
+      throw new Asn1Error('too-large', 'invalid element length');
     length = length * 256 + (bytes[i] as number);
   }
   return length;

@@ -9,7 +9,7 @@ const INTEGER_BYTES_MAX = 4096;
 const UTC_TIME_PIVOT = 50;
 
 export function decodeInteger(content: Uint8Array): bigint {
-  if (content.length === 0) throw new Asn1Error('malformed', 'INTEGER without octets');
+  if (content.length === 0) throw new Asn1Error('malformed', 'empty INTEGER');
   if (content.length > INTEGER_BYTES_MAX) throw new Asn1Error('too-large', 'INTEGER');
   const hex = Buffer.from(content.buffer, content.byteOffset, content.length).toString('hex');
   return BigInt.asIntN(content.length * 8, BigInt(`0x${hex}`));
@@ -18,7 +18,7 @@ export function decodeInteger(content: Uint8Array): bigint {
 export function decodeNumber(content: Uint8Array): number {
   const value = decodeInteger(content);
   if (value > Number.MAX_SAFE_INTEGER || value < Number.MIN_SAFE_INTEGER) {
-    throw new Asn1Error('too-large', 'INTEGER that must be small');
+    throw new Asn1Error('too-large', 'INTEGER out of range');
   }
   return Number(value);
 }
@@ -26,7 +26,7 @@ export function decodeNumber(content: Uint8Array): number {
 export function decodeBitString(content: Uint8Array): { unusedBits: number; bytes: Uint8Array } {
   const unusedBits = content[0];
   if (unusedBits === undefined || unusedBits > 7 || (unusedBits > 0 && content.length === 1)) {
-    throw new Asn1Error('malformed', 'BIT STRING with impossible unused bits');
+    throw new Asn1Error('malformed', 'BIT STRING with an invalid number of unused bits');
   }
   return { unusedBits, bytes: content.subarray(1) };
 }
@@ -51,7 +51,7 @@ export function decodeTime(tag: number, content: Uint8Array): number {
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) {
     throw new Asn1Error('malformed', 'no such day');
   }
-  if (hour > 23 || minute > 59 || second > 60) throw new Asn1Error('malformed', 'no such time of day');
+  if (hour > 23 || minute > 59 || second > 60) throw new Asn1Error('malformed', 'invalid time of day');
   date.setUTCHours(hour, minute, second);
   const offsetMinutes = Number(match[8] ?? 0) * 60 + Number(match[9] ?? 0);
   return date.getTime() - (match[7] === '-' ? -offsetMinutes : offsetMinutes) * 60_000;
@@ -85,11 +85,11 @@ function decodeUtf8(content: Uint8Array): string {
 }
 
 function decodeBigEndian(content: Buffer, unitBytes: 2 | 4): string {
-  if (content.length % unitBytes !== 0) throw new Asn1Error('malformed', 'half a character');
+  if (content.length % unitBytes !== 0) throw new Asn1Error('malformed', 'truncated character');
   const characters: string[] = [];
   for (let i = 0; i < content.length; i += unitBytes) {
     const code = content.readUIntBE(i, unitBytes);
-    if (code > 0x10ffff) throw new Asn1Error('malformed', 'no such character');
+    if (code > 0x10ffff) throw new Asn1Error('malformed', 'invalid character');
     characters.push(unitBytes === 2 ? String.fromCharCode(code) : String.fromCodePoint(code));
   }
   return characters.join('');

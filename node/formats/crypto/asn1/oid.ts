@@ -40,7 +40,7 @@ const oidByEncoding = new Map([...encodedByOid].map(([dotted, octets]) => [toBin
 /** Dotted text of content octets. Throws Asn1Error. */
 export function decodeOid(content: Uint8Array): string {
   if (content.length === 0 || content.length > OID_BYTES_MAX || (content.at(-1) as number) >= 0x80) {
-    throw new Asn1Error('malformed', 'object identifier of impossible length');
+    throw new Asn1Error('malformed', 'invalid object identifier length');
   }
   return oidByEncoding.get(toBinaryString(content)) ?? decode(content);
 }

@@ -156,14 +156,14 @@ export class BerStream {
     const start = this.#take(2);
     const [tag, first] = start as unknown as [number, number];
     if ((tag & 0x1f) === 0x1f) throw new Asn1Error('unsupported', 'tag number above 30');
-    if (tag === 0) throw new Asn1Error('malformed', 'end-of-contents where an element should be');
+    if (tag === 0) throw new Asn1Error('malformed', 'unexpected end-of-contents');
     if (first === 0x80) {
       if ((tag & CONSTRUCTED) === 0)
         throw new Asn1Error('malformed', 'indefinite length of a primitive value');
       return { tag, length: null, raw: start };
     }
     if (first < 0x80) return { tag, length: this.#checkBounds(first), raw: start };
-    if ((first & 0x7f) > LENGTH_BYTES_MAX) throw new Asn1Error('too-large', 'length of an element');
+    if ((first & 0x7f) > LENGTH_BYTES_MAX) throw new Asn1Error('too-large', 'invalid element length');
     const digits = this.#take(first & 0x7f);
     let length = 0;
     for (const byte of digits) length = length * 256 + byte;
@@ -172,7 +172,7 @@ export class BerStream {
 
   #checkBounds(length: number): number {
     if (this.offset + length > this.#container.limit) {
-      throw new Asn1Error('truncated', 'an element reaches beyond its container');
+      throw new Asn1Error('truncated', 'an element extends past the end of its container');
     }
     return length;
   }

@@ -149,13 +149,13 @@ export function readContentCipher(identifier: AlgorithmIdentifier): ReceivedCiph
     return legacy === null ? null : { ...legacy, strength: 'weak', authenticated: false };
   }
   const { parameters } = identifier;
-  if (parameters === null) throw new Asn1Error('malformed', 'a cipher without parameters');
+  if (parameters === null) throw new Asn1Error('malformed', 'missing cipher parameters');
   const { cipher, displayName, strength, keyBytes } = spec;
   if (isGcm(cipher))
     return { displayName, strength, weakCipher: null, keyBytes, ...readGcmParameters(cipher, parameters) };
   const iv = readBer(parameters, TAG.octetString).octets();
   const blockBytes = cipher === 'des-ede3-cbc' ? DES_BLOCK_BYTES : AES_BLOCK_BYTES;
-  if (iv.length !== blockBytes) throw new Asn1Error('malformed', 'initialisation vector of another length');
+  if (iv.length !== blockBytes) throw new Asn1Error('malformed', 'invalid initialisation vector length');
   const decipher = (key: Uint8Array) => createDecipheriv(cipher, createSecretKey(key), iv);
   const weakCipher = cipher === 'des-ede3-cbc' ? '3des' : null;
   return { displayName, strength, weakCipher, keyBytes, authenticated: false, decipher };
@@ -166,7 +166,7 @@ function readExtensionCipher(
   { parameters }: AlgorithmIdentifier,
 ): ReceivedCipher {
   const nonce = parameters && readBer(parameters, TAG.octetString).octets();
-  if (nonce?.length !== extension.nonceBytes) throw new Asn1Error('malformed', 'nonce of another length');
+  if (nonce?.length !== extension.nonceBytes) throw new Asn1Error('malformed', 'invalid nonce length');
   const { name, keyBytes } = extension;
   const description = { displayName: name, strength: 'strong', weakCipher: null, keyBytes } as const;
   return extension.authenticated
@@ -191,10 +191,10 @@ function readGcmParameters(
   const tagBytes = fields.atEnd ? GCM_TAG_BYTES_DEFAULT : fields.number();
   fields.finish();
   if (nonce.length === 0 || nonce.length > GCM_NONCE_BYTES_MAX) {
-    throw new Asn1Error('malformed', 'nonce of another length');
+    throw new Asn1Error('malformed', 'invalid nonce length');
   }
   if (tagBytes < GCM_TAG_BYTES_DEFAULT || tagBytes > GCM_TAG_BYTES) {
-    throw new Asn1Error('malformed', 'authentication tag of another length');
+    throw new Asn1Error('malformed', 'invalid authentication tag length');
   }
   const decipher: AuthenticatedCipher['decipher'] = (key, additionalData) => {
     const instance = createDecipheriv(cipher, createSecretKey(key), nonce, { authTagLength: tagBytes });

@@ -16,7 +16,7 @@ export function toBuffer(content: Content): Buffer {
     buffer.set(chunk, position);
     position += chunk.length;
   }
-  if (position !== content.sizeBytes) throw new RangeError('content is not of the size it claims');
+  if (position !== content.sizeBytes) throw new RangeError('content does not match its declared size');
   return buffer;
 }
 

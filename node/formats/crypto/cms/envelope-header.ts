@@ -55,7 +55,7 @@ export function readEnvelopeHeader(
   const algorithm = readAlgorithm(new BerCursor(stream.element(SMALL_ELEMENT_BYTES_MAX)));
   const cipher = readContentCipher(algorithm);
   if (cipher !== null && cipher.authenticated !== authenticated) {
-    throw new Asn1Error('malformed', 'a cipher of the other kind');
+    throw new Asn1Error('malformed', 'the cipher does not match the content type');
   }
   return { authenticated, contentType, cipher, cipherOid: algorithm.oid, match, usesDiffieHellman };
 }

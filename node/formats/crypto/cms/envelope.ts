@@ -61,7 +61,7 @@ function* encryptContent(
     size += chunk.length;
     yield encryptor.update(chunk);
   }
-  if (size !== content.sizeBytes) throw new RangeError('content is not of the size it claims');
+  if (size !== content.sizeBytes) throw new RangeError('content does not match its declared size');
   yield encryptor.final();
   if (!authenticated) return;
   // RFC 5083 §2.1: mac, an OCTET STRING.

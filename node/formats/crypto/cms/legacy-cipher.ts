@@ -53,7 +53,7 @@ export function readLegacyCipher({ oid, parameters }: AlgorithmIdentifier): Lega
 
 function validateIv(iv: Uint8Array | null): Uint8Array {
   if (iv === null || iv.length !== DES_BLOCK_BYTES) {
-    throw new Asn1Error('malformed', 'initialisation vector of another length');
+    throw new Asn1Error('malformed', 'invalid initialisation vector length');
   }
   return iv;
 }
@@ -64,7 +64,7 @@ function readRc2Cipher(parameters: Uint8Array | null): LegacyCipher {
   const fields = element === null || isIvOnly ? null : element.children();
   const version = fields?.peek === TAG.integer ? fields.number() : null;
   const bits = version === null ? RC2_BITS_DEFAULT : RC2_BITS[version];
-  if (bits === undefined) throw new Asn1Error('unsupported', 'RC2 with another key size');
+  if (bits === undefined) throw new Asn1Error('unsupported', 'unsupported RC2 key size');
   const iv = validateIv(isIvOnly ? element.octets() : (fields?.octets() ?? null));
   const decipher = (key: Uint8Array) => rc2Decipher(key, bits, iv);
   return { displayName: `RC2-${bits}`, weakCipher: 'rc2', keyBytes: bits / 8, decipher };

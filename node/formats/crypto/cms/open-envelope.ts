@@ -243,8 +243,7 @@ function readAuthTrailer(stream: BerStream, cipher: AuthenticatedCipher): AuthTr
     additionalData[0] = TAG.set;
   }
   const tag = readBer(stream.element(SMALL_ELEMENT_BYTES_MAX), TAG.octetString).octets();
-  if (tag.length !== cipher.tagBytes)
-    throw new Asn1Error('malformed', 'authentication tag of another length');
+  if (tag.length !== cipher.tagBytes) throw new Asn1Error('malformed', 'invalid authentication tag length');
   if (stream.peek === constructedTag(2)) stream.element(SKIPPED_BYTES_MAX);
   leaveEnvelope(stream);
   return { additionalData, tag };

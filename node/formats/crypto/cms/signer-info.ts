@@ -74,7 +74,7 @@ function readSignedAttributes(element: BerElement): SignedAttributes {
   const messageDigest = values.get(OID.messageDigest);
   // RFC 5652 §5.3: both must be there, with one value each (§11.1, §11.2).
   if (contentType === undefined || messageDigest === undefined) {
-    throw new Asn1Error('malformed', 'a signed attribute that must be there is missing');
+    throw new Asn1Error('malformed', 'a required signed attribute is missing');
   }
   const tbs = Buffer.from(element.raw);
   tbs[0] = TAG.set;
@@ -104,12 +104,12 @@ export function readAttributeValues(element: BerElement): Map<string, BerElement
     const type = attribute.oid();
     const values = attribute.set();
     attribute.finish();
-    if (found.has(type)) throw new Asn1Error('malformed', 'a signed attribute comes twice');
+    if (found.has(type)) throw new Asn1Error('malformed', 'duplicate signed attribute');
     if (values.atEnd) continue;
     const value = values.next();
     if (values.atEnd) found.set(type, value);
     else if (SINGLE_VALUED.has(type))
-      throw new Asn1Error('malformed', 'several values of a signed attribute');
+      throw new Asn1Error('malformed', 'a signed attribute has multiple values');
   }
   return found;
 }

@@ -59,7 +59,7 @@ function deriveContext(head: Uint8Array, salt: Uint8Array, sessionKey: KeyObject
   const bits = KEY_BITS[head[1] as number];
   const mode = MODES[head[2] as number];
   if (!bits || !mode || sessionKey.symmetricKeySize !== bits / 8)
-    throw new OpenPgpError('malformed', 'session key does not fit the cipher');
+    throw new OpenPgpError('malformed', 'session key does not match the cipher');
   const info = Buffer.concat([Buffer.from([0xc0 | enums.packet.symEncryptedIntegrityProtectedData]), head]);
   const ivBytes = mode.nonceBytes - 8;
   const derived = Buffer.from(hkdfSync('sha256', sessionKey, salt, info, bits / 8 + ivBytes));

@@ -41,7 +41,7 @@ export function readArmour(text: Uint8Array): ArmouredBlock[] {
     const type = begin[1] as string;
     const endLine = `-----END PGP ${type}-----`;
     const endOffset = latin1Text.indexOf(endLine, BEGIN.lastIndex);
-    if (endOffset < 0) throw new OpenPgpError('malformed', `armour of ${type} does not end`);
+    if (endOffset < 0) throw new OpenPgpError('malformed', `unterminated armour of ${type}`);
     const body = latin1Text.slice(BEGIN.lastIndex, endOffset);
     blocks.push({ type, binary: decodeBody(body), start: begin.index, end: endOffset + endLine.length });
     BEGIN.lastIndex = endOffset + endLine.length;

@@ -45,7 +45,7 @@ export async function certifyKey(
   }
   const parts = splitKeyParts(publicKey);
   const [primary] = parts;
-  if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
+  if (!primary) throw new OpenPgpError('malformed', 'no public key found');
   const issuerKeyId = issuer.packet.getKeyID().toHex();
   const certified: KeyPart[] = [];
   for (const part of parts) {

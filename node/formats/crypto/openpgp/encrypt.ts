@@ -166,7 +166,7 @@ function* encryptedPackets(
   yield* aead === null
     ? encryptCfb(plain, sizeBytes, key)
     : encryptAead(plain, sizeBytes, { cipher, aead }, key);
-  if (!plain.isAtEnd) throw new RangeError('the content is longer than on its first reading');
+  if (!plain.isAtEnd) throw new RangeError('the content is longer than when it was first read');
 }
 
 /** OCB is the one AEAD mode that every RFC 9580 program has (§9.6). */

@@ -90,7 +90,7 @@ function readEncryptedParts(binary: ParsedMessage['binary']): EncryptedParts | n
     if (isStart) {
       const isData = ENCRYPTED_TAGS.includes(tag);
       if (dataTag !== null || (isData && !mayDataFollow))
-        throw new OpenPgpError('malformed', 'other packets beside the encrypted ones'); // RFC 9580 §10.3
+        throw new OpenPgpError('malformed', 'unexpected packets alongside the encrypted data'); // RFC 9580 §10.3
       if (tag === TAG.pkesk) sessionKeys.push([]);
       if (sessionKeys.length > RECIPIENTS_MAX) throw new OpenPgpError('too-large', 'too many recipients');
       if (isData) dataTag = tag;

@@ -48,12 +48,12 @@ async function parse(publicKey: Uint8Array): Promise<Key> {
 
 function rejectFloodedKey(publicKey: Uint8Array): void {
   if (publicKey.length > KEY_BYTES_MAX) {
-    throw new OpenPgpError('too-large', `a key of ${publicKey.length} bytes`);
+    throw new OpenPgpError('too-large', `the key is too large (${publicKey.length} bytes)`);
   }
   let signatures = 0;
   for (const { tag } of scanPackets(publicKey)) if (tag === TAG.signature) signatures += 1;
   if (signatures > KEY_SIGNATURES_MAX) {
-    throw new OpenPgpError('too-large', `a key with ${signatures} signatures`);
+    throw new OpenPgpError('too-large', `the key has too many signatures (${signatures})`);
   }
 }
 

@@ -53,7 +53,7 @@ export class PacketSplitter {
   end(): void {
     if (this.#remainingBytes > 0 && this.#remainingBytes !== Infinity)
       throw new OpenPgpError('malformed', 'packet longer than the message');
-    if (this.#headerOctet !== 0) throw new OpenPgpError('malformed', 'packet header cut off');
+    if (this.#headerOctet !== 0) throw new OpenPgpError('malformed', 'truncated packet header');
   }
 
   #begin(first: number): void {
@@ -70,7 +70,8 @@ export class PacketSplitter {
     const lead = octets[0] as number;
     const isNewFormat = (this.#headerOctet & 0x40) !== 0;
     if (isNewFormat && isPartialLength(lead)) {
-      if (!DATA_TAGS.has(this.#tag)) throw new OpenPgpError('malformed', 'partial length outside of data');
+      if (!DATA_TAGS.has(this.#tag))
+        throw new OpenPgpError('malformed', 'partial length in a non-data packet');
       this.#remainingBytes = decodePartialLength(lead);
     } else {
       const needed = isNewFormat ? countLengthOctets(lead) : 1 << (this.#headerOctet & 3);

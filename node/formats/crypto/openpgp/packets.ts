@@ -91,7 +91,7 @@ function readNewFormatPacket(bytes: Uint8Array, start: number, tag: number): Pac
   let bodyStart = -1;
   for (;;) {
     const first = bytes[offset];
-    if (first === undefined) throw new OpenPgpError('malformed', 'packet header cut off');
+    if (first === undefined) throw new OpenPgpError('malformed', 'truncated packet header');
     const isPartial = isPartialLength(first);
     const octets = countLengthOctets(first);
     let length: number;
@@ -110,7 +110,7 @@ function readUint(bytes: Uint8Array, offset: number, octets: number): number {
   let value = 0;
   for (let i = 0; i < octets; i++) {
     const octet = bytes[offset + i];
-    if (octet === undefined) throw new OpenPgpError('malformed', 'packet header cut off');
+    if (octet === undefined) throw new OpenPgpError('malformed', 'truncated packet header');
     value = value * 256 + octet;
   }
   return value;

@@ -100,7 +100,7 @@ function splitPublicKeys(binary: Uint8Array): readonly Uint8Array[] | 'secret-ke
     if (tag === TAG.secretKey) return 'secret-key';
     if (tag === TAG.publicKey) starts.push(start);
   }
-  if (starts.length === 0) throw new OpenPgpError('malformed', 'no public key in it');
+  if (starts.length === 0) throw new OpenPgpError('malformed', 'no public key found');
   const keys = starts.map((start, i) => binary.subarray(start, starts[i + 1] ?? binary.length));
   return keys.map((key) => key.subarray(0, FLOODED_BYTES_MAX));
 }

@@ -91,7 +91,7 @@ export async function revokeOpenPgpKey(
   atMs: number,
 ): Promise<Uint8Array> {
   const [primary, ...others] = splitKeyParts(signer.publicKey);
-  if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
+  if (!primary) throw new OpenPgpError('malformed', 'no public key found');
   const revocation = await createRevocationSignature(signer, revocationReason, atMs);
   return joinParts([{ ...primary, signatures: [revocation, ...primary.signatures] }, ...others]);
 }
@@ -155,7 +155,7 @@ async function prepareSelfSigning(
   const { keyPacket } = await parseKeyCached(signer.publicKey);
   const parts = splitKeyParts(signer.publicKey);
   const [primary] = parts;
-  if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
+  if (!primary) throw new OpenPgpError('malformed', 'no public key found');
   const signAtMs = Math.max(atMs, keyPacket.created.getTime());
   return {
     parts,

@@ -52,14 +52,14 @@ function readArea(bytes: Buffer, start: number): { subpackets: Subpacket[]; end:
 function readSubpacket(bytes: Buffer, offset: number): Subpacket & { readonly next: number } {
   const first = bytes[offset] ?? 0;
   const octets = countSubpacketLengthOctets(first);
-  if (offset + octets > bytes.length) throw new OpenPgpError('malformed', 'signature subpacket cut off');
+  if (offset + octets > bytes.length) throw new OpenPgpError('malformed', 'truncated signature subpacket');
   let length: number;
   if (octets === 1) length = first;
   else if (octets === 2) length = decodeTwoOctetLength(first, bytes[offset + 1] as number);
   else length = bytes.readUInt32BE(offset + 1);
   const start = offset + octets;
   if (length === 0 || start + length > bytes.length) {
-    throw new OpenPgpError('malformed', 'signature subpacket of a wrong length');
+    throw new OpenPgpError('malformed', 'invalid signature subpacket length');
   }
   const type = bytes[start] as number;
   return {

@@ -127,7 +127,7 @@ function readBags(
   collector: BagCollector,
   depth: number,
 ): void {
-  if (depth > BAG_DEPTH_MAX) throw new Pkcs12Error('malformed', 'bags too deep');
+  if (depth > BAG_DEPTH_MAX) throw new Pkcs12Error('malformed', 'bags are nested too deeply');
   const bags = readBer(octets, TAG.sequence).children();
   while (!bags.atEnd) {
     collector.count += 1;

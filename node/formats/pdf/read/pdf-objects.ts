@@ -28,7 +28,7 @@ export class PdfObjects {
     this.#text = Buffer.from(octets.buffer, octets.byteOffset, octets.length).toString('latin1');
     this.trailer = this.#readTable();
     if (getEntry(this.trailer, 'Encrypt') !== null || getEntry(this.trailer, 'Prev') !== null) {
-      throw new SyntaxError('not as Chromium writes');
+      throw new SyntaxError("unexpected structure in Chromium's output");
     }
   }
 
@@ -40,7 +40,7 @@ export class PdfObjects {
   resolve(value: ImportedValue): ImportedValue {
     let current = value;
     for (let steps = 0; hasKind(current, 'ref'); steps += 1) {
-      if (steps > 5) throw new SyntaxError('references in a circle');
+      if (steps > 5) throw new SyntaxError('circular reference');
       current = this.getObject(current.ref).value;
     }
     return current;
@@ -86,7 +86,7 @@ export class PdfObjects {
     const length = asNumber(this.resolve(getEntry(value, 'Length')));
     const end = parser.position + length;
     if (!Number.isSafeInteger(length) || length < 0 || end > this.#octets.length) {
-      throw new SyntaxError('a stream without its length');
+      throw new SyntaxError('missing stream length');
     }
     return { value, stream: this.#octets.subarray(parser.position, end) };
   }

@@ -69,7 +69,7 @@ class PagesReader {
   }
 
   #readTree(reference: ImportedValue, inherited: Inherited, depth: number): void {
-    if (depth > TREE_DEPTH_MAX) throw new SyntaxError('a tree without end');
+    if (depth > TREE_DEPTH_MAX) throw new SyntaxError('the page tree is too deep');
     const node = this.#file.resolve(reference);
     const attributes = {
       resources: getEntry(node, 'Resources') ?? inherited.resources,
@@ -83,8 +83,7 @@ class PagesReader {
     if (this.#pages.length >= this.#pagesMax) throw new SyntaxError('too many pages');
     if (hasKind(reference, 'ref')) this.#pageNumbers.set(reference.ref, this.#pages.length);
     const [left = 0, bottom = 0, right = 0, top = 0] = asList(attributes.box).map(asNumber);
-    if (left !== 0 || bottom !== 0 || right <= 0 || top <= 0)
-      throw new SyntaxError('a page without its size');
+    if (left !== 0 || bottom !== 0 || right <= 0 || top <= 0) throw new SyntaxError('missing page size');
     const content = this.#readContent(getEntry(node, 'Contents'));
     const links = asList(this.#file.resolveEntry(node, 'Annots')).flatMap((annotation) =>
       this.#readLink(annotation),
@@ -113,7 +112,7 @@ class PagesReader {
       if (stream === null) throw new SyntaxError('no content');
       const filters = asList(this.#file.resolveEntry(value, 'Filter')).map(asName);
       if (filters.length === 0) return stream;
-      if (filters.join() !== 'FlateDecode') throw new SyntaxError('content of an unknown filter');
+      if (filters.join() !== 'FlateDecode') throw new SyntaxError('unknown content filter');
       return inflateSync(stream, { maxOutputLength: CONTENT_BYTES_MAX });
     });
     const content = Buffer.concat(parts.flatMap((part) => [part, Buffer.from('\n')]));

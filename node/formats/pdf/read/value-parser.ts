@@ -22,7 +22,7 @@ export class PdfValueParser {
   }
 
   readValue(depth = 0): ImportedValue {
-    if (depth > DEPTH_MAX) throw new SyntaxError('nested too deep');
+    if (depth > DEPTH_MAX) throw new SyntaxError('nested too deeply');
     this.skipSpace();
     const next = this.text[this.position];
     if (next === '/') return { name: this.#readName() };
@@ -117,9 +117,9 @@ export class PdfValueParser {
 
   #readHexString(): Buffer {
     const end = this.text.indexOf('>', this.position);
-    if (end < 0) throw new SyntaxError('a text without end');
+    if (end < 0) throw new SyntaxError('unterminated string');
     const digits = this.text.slice(this.position + 1, end).replace(/[\0\t\n\f\r ]/g, '');
-    if (!/^[0-9a-f]*$/i.test(digits)) throw new SyntaxError('no hexadecimal text');
+    if (!/^[0-9a-f]*$/i.test(digits)) throw new SyntaxError('invalid hexadecimal string');
     this.position = end + 1;
     return Buffer.from(digits.length % 2 === 0 ? digits : `${digits}0`, 'hex');
   }
@@ -140,7 +140,7 @@ export class PdfValueParser {
         out += c;
       }
     }
-    throw new SyntaxError('a text without end');
+    throw new SyntaxError('unterminated string');
   }
 
   /** Reads an escape sequence after a backslash, stopping on its last character. */

@@ -34,7 +34,7 @@ export class PdfName {
 export class PdfNumeral {
   readonly digits: string;
   constructor(digits: string) {
-    if (!/^[+-]?(?:\d+\.?\d*|\.\d+)$/.test(digits)) throw new RangeError('not a number of a PDF');
+    if (!/^[+-]?(?:\d+\.?\d*|\.\d+)$/.test(digits)) throw new RangeError('not a valid PDF number');
     this.digits = digits;
   }
 }
@@ -72,7 +72,7 @@ const isList = (value: PdfValue): value is readonly PdfValue[] => Array.isArray(
 /** A hundredth of a point is finer than any printer; exponents are not allowed. */
 export function formatNumber(value: number): string {
   if (Number.isInteger(value)) return String(value);
-  if (!Number.isFinite(value)) throw new RangeError('a number of a PDF is finite');
+  if (!Number.isFinite(value)) throw new RangeError('a PDF number must be finite');
   const hundredths = Math.round(value * 100);
   const integerPart = Math.trunc(hundredths / 100);
   const rest = Math.abs(hundredths % 100);

@@ -220,7 +220,7 @@ function dryRunRuleSets(
     const facts = await callMain('facts', { ...query, ...restriction, cachedRuleSets: [] });
     const resolvePolicy = ({ organisation, position }: RuleSetRef): { readonly ruleSet: CompiledRuleSet } => {
       const published = facts.newRuleSets.find((entry) => entry.position === position);
-      if (!published) throw new Error('facts without their rule set');
+      if (!published) throw new Error('the rule set for these facts is missing');
       const isCandidate = owner === null ? published.owner === null : organisation === owner;
       return isCandidate ? compiled : { ruleSet: compileRuleSet(published.ruleSet) };
     };

@@ -88,7 +88,7 @@ export function peekMessageSize(bytes: Uint8Array): number | null {
   if (tag === undefined || first === undefined) return null;
   if (tag !== TAG.sequence) throw new Asn1Error('malformed', 'not an LDAP message');
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
-  if (first === 0x80 || lengthBytes > 4) throw new Asn1Error('unsupported', 'LDAP message length');
+  if (first === 0x80 || lengthBytes > 4) throw new Asn1Error('unsupported', 'invalid LDAP message length');
   if (bytes.length < 2 + lengthBytes) return null;
   let length = first < 0x80 ? first : 0;
   for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[2 + i] as number);
@@ -99,7 +99,7 @@ export function peekMessageSize(bytes: Uint8Array): number | null {
 export function readMessage(bytes: Uint8Array): LdapMessage {
   const message = readBer(bytes, TAG.sequence).children();
   const id = message.number();
-  if (id < 1 || id > ID_MAX) throw new Asn1Error('malformed', 'LDAP message ID');
+  if (id < 1 || id > ID_MAX) throw new Asn1Error('malformed', 'invalid LDAP message ID');
   const operation = message.next();
   const controls = message.optionalContext(0);
   message.finish();

@@ -57,6 +57,8 @@ function truncateLedger(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read
 const OFFLINE_VALIDATOR: Omit<ValidateClient, 'close'> = {
   revision: 0,
   getPathStatuses: async ({ path }) =>
-    path.slice(1).map(() => ({ kind: 'unknown', why: 'not asked for the past', noSource: true })),
+    path
+      .slice(1)
+      .map(() => ({ kind: 'unknown', why: 'revocation is not checked in a past view', noSource: true })),
   fetchIssuerCertificates: async () => [],
 };
