@@ -5,11 +5,11 @@ import { withConversionNotice } from '#node/mail/pipeline/rewrite/body-notices.t
 import {
   bob,
   buildMessage,
+  type DecryptionStage,
+  decryptionStage,
   multipart,
-  type OpeningStage,
-  openingStage,
   pgpEncrypted,
-} from '#test/integration/node/mail/pipeline/opening-stage.ts';
+} from '#test/integration/node/mail/pipeline/decryption-stage.ts';
 import { startThunderbird, type Thunderbird } from '#test/support/clients/thunderbird.ts';
 import { type MailCatcher, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
@@ -17,11 +17,11 @@ import { readByPython } from '#test/support/mail-reader.ts';
 const QUESTION =
   'Content-Type: text/html\r\n\r\n<p>What time is it?</p><a href="https://evil.example/">Site</a>';
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 let thunderbird: Thunderbird;
 let catcher: MailCatcher;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
   catcher = await mailCatcher();
   thunderbird = await startThunderbird({
     'mail.inline_attachments': true,

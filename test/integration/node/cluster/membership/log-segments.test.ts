@@ -8,7 +8,7 @@ import { createPeerClient, type PeerClient } from '#node/cluster/peer/link/peer-
 import { type PeerServer, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
-import { scratchAuthority } from '../peer/scratch-ca.ts';
+import { scratchCa } from '../peer/scratch-ca.ts';
 
 const EVENT_COUNT = 1000;
 const node = 'gw-1-00000001';
@@ -33,7 +33,7 @@ before(async () => {
     }));
     await ledger.append(batch, 'any');
   }
-  const tls = await (await scratchAuthority()).issueTls(node);
+  const tls = await (await scratchCa()).issueTls(node);
   const routes = [segmentsRoute(ledger)];
   const log = pino({ level: 'silent' });
   server = await startPeerServer({

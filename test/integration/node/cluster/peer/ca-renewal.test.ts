@@ -14,13 +14,13 @@ import { createPeerClient, type PeerClient, type PeerError } from '#node/cluster
 import { caServerName } from '#node/cluster/peer/link/peer-identity.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { type PeerServer, type PeerTls, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
-import { type ScratchAuthority, scratchAuthority } from './scratch-ca.ts';
+import { type ScratchCa, scratchCa } from './scratch-ca.ts';
 
 const FIRST = 'gw-1-00000001';
 const SECOND = 'gw-2-00000002';
 const formerCertificates = new Map<string, string>();
-let old: ScratchAuthority;
-let next: ScratchAuthority;
+let old: ScratchCa;
+let next: ScratchCa;
 /** Certificates from both CAs, for the first gateway (the server) and for the second. */
 let firstTls: { old: PeerTls; next: PeerTls };
 let secondTls: { old: PeerTls; next: PeerTls };
@@ -43,8 +43,8 @@ const requestStatus = async (client: PeerClient, path = '/me'): Promise<number> 
 const trustBothCas = (tls: PeerTls): PeerTls => ({ ...tls, ca: old.pem + next.pem });
 
 before(async () => {
-  old = await scratchAuthority();
-  next = await scratchAuthority();
+  old = await scratchCa();
+  next = await scratchCa();
   const tls = await old.issueTls(FIRST, ['127.0.0.1']);
   firstTls = { old: tls, next: await next.issueTls(FIRST, ['127.0.0.1'], tls.key) }; // A gateway keeps its key.
   secondTls = { old: await old.issueTls(SECOND), next: await next.issueTls(SECOND) };

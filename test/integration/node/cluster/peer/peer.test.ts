@@ -10,13 +10,13 @@ import pino from 'pino';
 import { createPeerClient, type PeerClient, type PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute, readWholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import { type PeerServer, type PeerTls, startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
-import { type ScratchAuthority, scratchAuthority } from './scratch-ca.ts';
+import { type ScratchCa, scratchCa } from './scratch-ca.ts';
 
 const SERVER_NODE = 'gw-1-00000001';
 const CLIENT_NODE = 'gw-2-00000002';
 const BODY_BYTES_MAX = 1024;
 const members = new Set([CLIENT_NODE]);
-let ca: ScratchAuthority;
+let ca: ScratchCa;
 let server: PeerServer;
 let serverTls: PeerTls;
 const formerCertificates = new Map<string, string>();
@@ -59,7 +59,7 @@ function createClient(
 }
 
 before(async () => {
-  ca = await scratchAuthority();
+  ca = await scratchCa();
   serverTls = await ca.issueTls(SERVER_NODE, ['127.0.0.1', '::1', 'gw.example.org']);
   server = await startPeerServer({
     address: '127.0.0.1',
@@ -97,7 +97,7 @@ describe('a request between gateways', () => {
   it('is rejected from a non-member, without a certificate, or with one from another CA', async () => {
     const stranger = await ca.issueTls('gw-9-00000009');
     assert.equal((await createClient(stranger)({})).status, 401);
-    const foreign = await (await scratchAuthority()).issueTls(CLIENT_NODE);
+    const foreign = await (await scratchCa()).issueTls(CLIENT_NODE);
     assert.equal((await createClient({ ...foreign, ca: ca.pem })({})).status, 401);
     const withoutCertificate = { cert: undefined, key: undefined, ca: ca.pem } as unknown as PeerTls;
     assert.equal((await createClient(withoutCertificate)({})).status, 401);
@@ -126,7 +126,7 @@ describe('a request between gateways', () => {
       createClient(tls, 'gw-3-00000003')({}),
       (error: PeerError) => error.code === 'unreachable',
     );
-    const foreign = { ...tls, ca: (await scratchAuthority()).pem };
+    const foreign = { ...tls, ca: (await scratchCa()).pem };
     await assert.rejects(createClient(foreign)({}), (error: PeerError) => error.code === 'unreachable');
   });
 

@@ -12,7 +12,7 @@ import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issueNodeCa, issueNodeCertificate } from '#node/formats/crypto/x509/issue-node-certificate.ts';
 
-export interface ScratchAuthority {
+export interface ScratchCa {
   readonly certificate: X509Certificate;
   readonly pem: string;
   /** `key` is PEM; a new key is generated if it is omitted. */
@@ -27,7 +27,7 @@ const newKey = (): string =>
   }) as string;
 const spki = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'spki' });
 
-export async function scratchAuthority(): Promise<ScratchAuthority> {
+export async function scratchCa(): Promise<ScratchCa> {
   const own = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const signer: Signer = async (_scheme, tbs) => sign('sha256', tbs, own.privateKey);
   const atMs = Date.now();

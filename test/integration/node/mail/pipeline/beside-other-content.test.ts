@@ -15,21 +15,21 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   dora,
   type MessageSummary,
   multipart,
-  type OpeningStage,
-  openingStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const SECRET = 'We offer 4711 €';
 const INERT_TYPE = 'application/x-octet-stream';
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { fieldsNamed, firstValue } from '#domain/formats/mime/header.ts';
 import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
-import { bob, multipart } from './opening-stage.ts';
+import { bob, multipart } from './decryption-stage.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const helpdesk = 'help@example.org';

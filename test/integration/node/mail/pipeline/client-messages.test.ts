@@ -8,7 +8,7 @@ import { type OpensslPartner, opensslPartner } from '#test/support/gateway/opens
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { pdfRequest, renderPdf, withPdf } from '#test/support/node/formats/pdf/pdf-tools.ts';
 import { partsByPython } from '#test/support/part-list.ts';
-import { type OpeningStage, openingStage } from './opening-stage.ts';
+import { type DecryptionStage, decryptionStage } from './decryption-stage.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
@@ -21,11 +21,11 @@ const buildMessage = (from: string, to: string, content: string): string =>
 const toCrlfBytes = (message: string): Buffer => Buffer.from(message.replace(/\r?\n/g, '\r\n'));
 
 let sending: SendingStage;
-let receiving: OpeningStage;
+let receiving: DecryptionStage;
 let partner: OpensslPartner;
 const gpg = new Gnupg('gpg');
 before(async () => {
-  [sending, receiving] = await Promise.all([sendingStage(), openingStage()]);
+  [sending, receiving] = await Promise.all([sendingStage(), decryptionStage()]);
   partner = opensslPartner(bob);
   await sending.importCertificate(partner.certificate);
   const curves = ['Key-Type: EDDSA', 'Key-Curve: ed25519', 'Subkey-Type: ECDH', 'Subkey-Curve: cv25519'];

@@ -4,16 +4,16 @@ import { after, before, describe, it } from 'node:test';
 import {
   bob,
   buildMessage,
+  type DecryptionStage,
+  decryptionStage,
   dora,
   type MessageSummary,
   multipart,
-  type OpeningStage,
-  openingStage,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

@@ -15,19 +15,19 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   multipart,
-  type OpeningStage,
-  openingStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const SUBJECT = 'Größe <5 € & 日本';
 const ENCODED_SUBJECT = `=?utf-8?b?${Buffer.from(SUBJECT).toString('base64')}?=`;
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

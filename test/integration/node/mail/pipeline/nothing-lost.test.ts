@@ -23,15 +23,15 @@ import {
   bob,
   buildMessage,
   clearSigned,
-  type OpeningStage,
-  openingStage,
+  type DecryptionStage,
+  decryptionStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

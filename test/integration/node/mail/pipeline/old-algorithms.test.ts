@@ -5,19 +5,19 @@ import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import {
   buildMessage,
   clearSigned,
-  type OpeningStage,
-  openingStage,
+  type DecryptionStage,
+  decryptionStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const LEGACY = ['-provider', 'legacy', '-provider', 'default'];
 const DOTTED_OID = /\d+\.\d+\.\d+/;
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

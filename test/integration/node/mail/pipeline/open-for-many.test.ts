@@ -17,7 +17,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
 import { chunkedContent, MAIL } from '#test/support/node/formats/crypto/cms/messages.ts';
 import { type CmsUser, CmsUsers } from '#test/support/node/formats/crypto/cms/users.ts';
-import { buildMessage, pgpEncrypted, pkcs7 } from './opening-stage.ts';
+import { buildMessage, pgpEncrypted, pkcs7 } from './decryption-stage.ts';
 
 const users = new CmsUsers();
 

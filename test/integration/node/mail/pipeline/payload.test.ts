@@ -5,16 +5,16 @@ import { deflateSync } from 'node:zlib';
 import {
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   type MessageSummary,
-  type OpeningStage,
-  openingStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

@@ -15,22 +15,22 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   dora,
   multipart,
-  type OpeningStage,
-  openingStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const ENTITY = 'Content-Type: text/plain; charset=utf-8\r\n\r\nsecret plans, Grüße\r\n';
 const FOOTER = 'Content-Type: text/plain\r\n\r\n-- \r\nlist of the partners\r\n';
 const HTML = 'Content-Type: text/html\r\n\r\n<img src="http://evil.example/\r\n';
 const EMPTY_PART = 'Content-Type: text/plain; charset=us-ascii\r\n\r\n\r\n';
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

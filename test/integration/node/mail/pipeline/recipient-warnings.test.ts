@@ -13,19 +13,19 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   multipart,
-  type OpeningStage,
-  openingStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const ENTITY = 'Content-Type: text/plain\r\n\r\nPay 4711 euros.\r\n';
 const DISCLAIMER = 'Offers are subject to contract.\r\n';
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 

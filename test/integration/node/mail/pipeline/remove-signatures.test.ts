@@ -12,11 +12,11 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   multipart,
-  type OpeningStage,
-  openingStage,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 import { alice, sendingStage } from './sending-stage.ts';
 
 const LIST_PARTS = `
@@ -38,9 +38,9 @@ const ORIGINAL = 'signed-original.eml.bin';
 const tamperWith = (entity: string): string => entity.replace('Error 4711', 'Error 9711');
 
 describe('removing signatures', () => {
-  let stage: OpeningStage;
+  let stage: DecryptionStage;
   before(async () => {
-    stage = await openingStage();
+    stage = await decryptionStage();
   });
   after(() => stage?.remove());
 

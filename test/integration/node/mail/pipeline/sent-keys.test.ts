@@ -6,14 +6,21 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
-import { bob, buildMessage, dora, multipart, type OpeningStage, openingStage } from './opening-stage.ts';
+import {
+  bob,
+  buildMessage,
+  type DecryptionStage,
+  decryptionStage,
+  dora,
+  multipart,
+} from './decryption-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const toCrlf = (text: Buffer): string => text.toString().replace(/\r?\n/g, '\r\n');
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 beforeEach(() => stage.sentKeys.splice(0));

@@ -5,20 +5,20 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   dora,
   multipart,
-  type OpeningStage,
-  openingStage,
   pgpEncrypted,
   pkcs7,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const toLf = (text: string): string => text.replace(/\r\n/g, '\n');
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
-  stage = await openingStage();
+  stage = await decryptionStage();
 });
 after(() => stage?.remove());
 
@@ -231,7 +231,7 @@ describe('a post to a mailing list that replaces From', () => {
   it('is NOT valid if the signer is revoked or not trusted', async () => {
     let problem: 'revoked' | 'not-trusted' = 'revoked';
     const identity = { name: 'CN=Bob', addresses: [bob], fingerprint: 'ab', issuer: null, claimedAtMs: null };
-    const strict = await openingStage(async () => ({
+    const strict = await decryptionStage(async () => ({
       problem,
       identity,
       isIssuerUnknown: problem === 'not-trusted',

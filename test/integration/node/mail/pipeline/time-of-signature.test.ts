@@ -31,10 +31,10 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   type MessageSummary,
-  type OpeningStage,
-  openingStage,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const PART = 'Content-Type: text/plain\r\n\r\nhello alice\r\n';
 const nowMs = Date.now();
@@ -94,14 +94,14 @@ function modelsTrusting({ certificate }: TestCertificate): ReadModels {
   return models;
 }
 
-let stage: OpeningStage;
+let stage: DecryptionStage;
 before(async () => {
   const validator = createCertificateValidator(
     modelsTrusting(rootCa),
     localValidation(() => nowMs, crls),
     () => nowMs,
   );
-  stage = await openingStage((query) => validator.validateSigner(query));
+  stage = await decryptionStage((query) => validator.validateSigner(query));
 });
 after(() => stage?.remove());
 

@@ -15,21 +15,21 @@ import {
   bob,
   buildMessage,
   clearSigned,
+  type DecryptionStage,
+  decryptionStage,
   dora,
   multipart,
-  type OpeningStage,
-  openingStage,
-} from './opening-stage.ts';
+} from './decryption-stage.ts';
 
 const TEXT = 'Content-Type: text/plain\r\n\r\npay 100\r\n';
-let stage: OpeningStage;
+let stage: DecryptionStage;
 let ca: OpensslCa;
 let models = new ReadModels();
 
 before(async () => {
   ca = opensslCa('Unknown');
   ca.issue('bob', bob);
-  stage = await openingStage((query) =>
+  stage = await decryptionStage((query) =>
     createCertificateValidator(models, localValidation(Date.now), Date.now).validateSigner(query),
   );
 });

@@ -14,7 +14,7 @@ import {
 } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
-import { type OpeningStage, openingStage } from './opening-stage.ts';
+import { type DecryptionStage, decryptionStage } from './decryption-stage.ts';
 import { alice, type SendingStage, type SendResult, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
@@ -152,9 +152,9 @@ describe('winmail.dat in an outgoing message', () => {
 });
 
 describe('winmail.dat in an incoming message', () => {
-  let stage: OpeningStage;
+  let stage: DecryptionStage;
   before(async () => {
-    stage = await openingStage();
+    stage = await decryptionStage();
   });
   after(() => stage?.remove());
   const buildEnveloped = (der: Buffer): string =>

@@ -18,7 +18,7 @@ import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
 import type { GeneratedHsmKey } from '#node/pki/keys/port.ts';
 import { createHsmKeyRef, HsmKeys } from '#node/pki/keys/process/hsm-keys.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
-import { scratchAuthority } from '#test/integration/node/cluster/peer/scratch-ca.ts';
+import { scratchCa } from '#test/integration/node/cluster/peer/scratch-ca.ts';
 import {
   keyEventRef,
   memoryLedger,
@@ -163,7 +163,7 @@ describe('a cluster gateway that cannot reach the key', () => {
   let route: ClosableRoute;
 
   before(async () => {
-    const ca = await scratchAuthority();
+    const ca = await scratchCa();
     const tls = await ca.issueTls('gateway-1', ['127.0.0.1']);
     route = hsmKeyRoute(withModule.layout);
     server = await startPeerServer({

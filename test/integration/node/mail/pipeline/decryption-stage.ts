@@ -56,7 +56,7 @@ export interface MessageSummary {
   readonly subject: string;
 }
 
-export interface OpeningStage {
+export interface DecryptionStage {
   /** Takes the whole message; line endings may be LF. */
   read(message: string | Buffer, language?: Language): Promise<MessageSummary>;
   /** The same for a message that arrived as BINARYMIME: its bytes are taken as they are. */
@@ -77,9 +77,9 @@ export interface OpeningStage {
 }
 
 /** `validator` validates certificates; by default all are valid. */
-export async function openingStage(
+export async function decryptionStage(
   validator?: CertificateValidator['validateSigner'],
-): Promise<OpeningStage> {
+): Promise<DecryptionStage> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-opening-'));
   const layout = dataLayout(root);
   const keys = await loadDemoPartner(layout, Date.now());
@@ -99,7 +99,7 @@ export async function openingStage(
     openPgpKeys.set(address, gnupg.makeKey(address, ['Key-Type: EDDSA', 'Key-Curve: ed25519']));
   }
   const sentKeys: ReceivedOpenPgpKey[] = [];
-  const trustOverrides: OpeningStage['trustOverrides'] = new Map();
+  const trustOverrides: DecryptionStage['trustOverrides'] = new Map();
   const aliceKey = keys.openPgp.key.getFingerprint();
   const recipient = {
     address: alice,
