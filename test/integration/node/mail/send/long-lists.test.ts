@@ -128,7 +128,14 @@ describe('a list of recipients', () => {
   }
 
   it('remembers who has the message if the process dies midway', async (t) => {
-    await startHopAndSend({ on: (line) => (line.startsWith('RCPT TO:<r100@') ? 'silent' : undefined) });
+    // Commands are pipelined, so a reply to any later command would be taken for the missing one.
+    let isSilent = false;
+    await startHopAndSend({
+      on(line) {
+        isSilent ||= line.startsWith('RCPT TO:<r100@');
+        return isSilent ? 'silent' : undefined;
+      },
+    });
     await send.stop();
     await send.queue({ recipients: makeRecipients(150) });
     const child = await sendChild(send, writeSettings(send, [routeTo(hop.port)]));
