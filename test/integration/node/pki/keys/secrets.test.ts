@@ -129,10 +129,11 @@ describe('secrets of the keys process', () => {
   });
 
   it('are left untouched if the node key differs, and the process does not start', async () => {
+    const storedValues = new Map(ledger.values);
     const copiedLedger = memoryLedger();
-    for (const [name, value] of ledger.values) copiedLedger.values.set(name, value);
+    for (const [name, value] of storedValues) copiedLedger.values.set(name, value);
     await assert.rejects(runningKeys(copiedLedger), { code: 'unavailable' });
-    assert.deepEqual(copiedLedger.values, ledger.values);
+    assert.deepEqual(copiedLedger.values, storedValues);
   });
 
   it('survive a restart: spooled messages still decrypt, and the MAC of the status header is unchanged', async () => {
