@@ -461,7 +461,7 @@ export class FencingWorld {
   }
 
   linked(a: string, b: string): boolean {
-    if (this.controls.pair && b === 'etcd') return !this.time.isPaused('a') && this.linked(a, 'a');
+    if (this.controls.pair && b === 'fake-etcd') return !this.time.isPaused('a') && this.linked(a, 'a');
     return !this.cut.has([a, b].sort().join(' '));
   }
 
@@ -472,10 +472,10 @@ export class FencingWorld {
   /** Mirrors the ledger: a lease counts from before its request, and a new lease is reported with the spool's current owner. */
   async #renewLease(gateway: Gateway): Promise<void> {
     const { node } = gateway;
-    if (!this.linked(node, 'etcd')) return;
+    if (!this.linked(node, 'fake-etcd')) return;
     const requestedNs = this.time.nowNs;
     await this.time.sleep(this.#delay(), null);
-    if (!this.linked(node, 'etcd')) return;
+    if (!this.linked(node, 'fake-etcd')) return;
     this.etcd.leaseEndMs.set(node, this.time.nowMs + TTL_MS);
     const view = this.#view(node, requestedNs + BigInt(TTL_MS) * 1_000_000n);
     await this.time.sleep(this.#delay(), node);
@@ -483,7 +483,7 @@ export class FencingWorld {
   }
 
   #pushView(gateway: Gateway): void {
-    if (!this.linked(gateway.node, 'etcd')) {
+    if (!this.linked(gateway.node, 'fake-etcd')) {
       if (gateway.view?.quorum) this.#applyView(gateway, { ...gateway.view, quorum: false });
       return;
     }
@@ -539,7 +539,7 @@ export class FencingWorld {
     epoch: number,
   ): Promise<{ claimed: boolean; epoch: number; owner: string }> {
     await this.time.sleep(this.#delay(), by);
-    if (!this.linked(by, 'etcd')) throw new Error('no-quorum');
+    if (!this.linked(by, 'fake-etcd')) throw new Error('no-quorum');
     const spool = this.etcd.spools.get(of)!;
     const claimed =
       (spool.epoch === epoch && !this.etcd.isAlive(of)) || this.controls.claimsWithoutCompare === true;
@@ -551,7 +551,7 @@ export class FencingWorld {
 
   async renewSpool(node: string, epoch: number): Promise<{ renewed: boolean; epoch: number; owner: string }> {
     await this.time.sleep(this.#delay(), node);
-    if (!this.linked(node, 'etcd')) throw new Error('no-quorum');
+    if (!this.linked(node, 'fake-etcd')) throw new Error('no-quorum');
     const renewed = this.etcd.spools.get(node)!.epoch === epoch;
     if (renewed) this.etcd.spools.set(node, { epoch: epoch + 1, owner: node });
     const result = { renewed, ...this.etcd.spools.get(node)! };
@@ -666,7 +666,7 @@ export class FencingWorld {
   /** Injects faults for a while, then runs without faults until everything is delivered. */
   async run(faultsMs: number, recoveryMs: number): Promise<Outcome> {
     const { nodes } = this;
-    const ends = this.controls.pair ? nodes : ['etcd', ...nodes];
+    const ends = this.controls.pair ? nodes : ['fake-etcd', ...nodes];
     while (this.time.nowMs < faultsMs) {
       await this.time.runUntil(this.time.nowMs + 500 + this.random.next(this.controls.pair ? 30_000 : 8000));
       const node = nodes[this.random.next(nodes.length)]!;
