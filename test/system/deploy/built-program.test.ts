@@ -89,7 +89,7 @@ describe('a process of the built program', () => {
   it('keeps the names of inner functions for stack traces', () => {
     assert.ok(
       getChunks(listLoadedBy('web')).some((file) =>
-        /^\t+async function countRecords\(/m.test(readDistFile(file)),
+        /^\t+async function runAndNotify\(/m.test(readDistFile(file)),
       ),
     );
   });
