@@ -16,6 +16,7 @@ import { area, type Box, type Drawing, getPageGeometry, intersect, readDrawing }
 import { isUnderText, listPagePictures, type PagePictures, type Picture } from './pdf-page-pictures.ts';
 import {
   classifyPicture,
+  isStricter,
   KINDS_TO_READ,
   PAGE_SIZED_MIN,
   type PictureKind,
@@ -26,13 +27,13 @@ import { findLetterhead, measurePrint } from './pdf-print.ts';
 import {
   encodeRaster,
   identifyDrawing,
-  listPaintedIds,
+  listWholePictures,
   paintRaster,
   type Raster,
   shrinkPhoto,
 } from './pdf-raster.ts';
 import { countBodyCharacters, isMostlyIn, TITLE_SIZE_MIN } from './pdf-regions.ts';
-import { Repetitions } from './pdf-repetitions.ts';
+import { hasSameShape, Repetitions } from './pdf-repetitions.ts';
 import type { TextRun } from './pdf-runs.ts';
 import type { ReaderContext } from './reader-context.ts';
 
@@ -135,18 +136,20 @@ export class PdfPictures {
 
   /** Whether the page has an unmeasured picture that must be read, and that is not known to repeat an examined one. */
   #isUndecided(page: Page): boolean {
-    if (!page.pictures.some((picture) => this.#isPending(picture))) return false;
+    const pending = page.pictures.filter((picture) => this.#isPending(picture));
+    if (pending.length === 0) return false;
     if (!this.#isReport || this.#decodedPages.has(page) || this.#mayBeScanned(page)) return true;
-    return this.#mayRepeatAsScan(page) || !this.#repetitions.isRepetition(page.number);
+    if (!this.#repetitions.isRepetition(page.number, pending)) return true;
+    return pending.some((place) => this.#mayRepeatAsStricterKind(place));
   }
 
-  /** A background that counted as stationery on another page may count as a scan here, where less text covers it. */
-  #mayRepeatAsScan({ pictures }: Page): boolean {
-    const background = pictures.find(({ isBackground }) => isBackground);
-    if (!background) return false;
-    return [...this.#backgrounds.values()].some(
-      (known) => classifyPicture(background, this.#isReport, known) === 'scan',
-    );
+  /** Whether a picture from another page would be of a stricter kind in this place, as stationery is under less text. */
+  #mayRepeatAsStricterKind(place: Picture): boolean {
+    return [...this.#measurements].some(([examined, pixels]) => {
+      if (!hasSameShape(examined.box, place.box)) return false;
+      const kind = classifyPicture(place, this.#isReport, pixels);
+      return this.#mustRead(kind) && isStricter(kind, this.#classify(examined));
+    });
   }
 
   /** How much the page counts towards an unreadable document for having pictures and little text (pdf-bare-pages.ts). */
@@ -216,7 +219,7 @@ export class PdfPictures {
       else if (this.#isWorthMeasuring(picture, page)) await this.#examine(proxy, drawing, picture, whole);
     }
     if (page.pictures.every((picture) => this.#measurements.has(picture)))
-      this.#repetitions.addExamined(await listPaintedIds(proxy, drawing));
+      this.#repetitions.addExamined(await listWholePictures(proxy, drawing));
     proxy.cleanup();
   }
 

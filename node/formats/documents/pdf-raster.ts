@@ -65,13 +65,23 @@ export async function paintRaster(page: PDFPageProxy, drawing: Drawing, box: Box
   return raster;
 }
 
-/** The object numbers of the pictures that a page shows whole. It is 0 for a picture that has none, or that was not decoded. */
-export async function listPaintedIds(page: PDFPageProxy, drawing: Drawing): Promise<number[]> {
+export interface WholePicture {
+  /** Its object number. It is 0 for a picture that has none, or that was not decoded. */
+  readonly id: number;
+  readonly box: Box;
+}
+
+/** The pictures that a page shows without cropping them. */
+export function listWholePictures(page: PDFPageProxy, drawing: Drawing): Promise<WholePicture[]> {
   const whole = drawing.painted.filter(
     ({ box, matrix }) => area(box) >= WHOLE_SHARE_MIN * area(transformBox(matrix, [])),
   );
-  const pictures = await Promise.all(whole.map(({ source }) => resolvePicture(page, source)));
-  return pictures.map((picture) => Number.parseInt(picture?.ref ?? '0', 10));
+  return Promise.all(
+    whole.map(async ({ source, box }) => {
+      const picture = await resolvePicture(page, source);
+      return { id: Number.parseInt(picture?.ref ?? '0', 10), box };
+    }),
+  );
 }
 
 /** Equal for pages that show the same stored pictures in the same way. Null if a picture is inline or was not decoded. */

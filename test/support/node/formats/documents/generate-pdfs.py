@@ -218,6 +218,12 @@ write('logo-on-panel', [*prose(8), picture(panel, 60, 60, 250, 250), picture(row
 rows_as_logo = [picture(panel), picture(photo, 60, 100, 180, 65), picture(rows, 60, 760, 180, 65), *prose(35, 740)]
 write('rows-in-place-of-detail', rows_as_logo, *[prose(20)] * 7, [*prose(20), picture(rows, 60, 100, 180, 65)])
 write('stationery-under-less-text', *[[picture(few_lines), *prose(40)]] * 8, [picture(few_lines), *(text(60, 700 - 8 * line, f'{SENTENCE} {line}', 5) for line in range(4))])
+# The last page shows a picture from the first page where the pages between have another one.
+emblem_page = [*prose(8), picture(photo, 60, 400, 400, 100)]
+later_pages = [*[emblem_page] * 7, [*prose(8), picture('screenshot.jpg', 60, 400, 400, 100)]]
+write('logo-in-place-of-emblem', [*emblem_page, picture('screenshot.jpg', 60, 735, 400, 100)], *later_pages)
+write('thumbnail-in-place-of-emblem', [*emblem_page, picture('screenshot.jpg', 60, 200, 60, 15)], *later_pages)
+write('thumbnail-in-place-of-stationery', [*emblem_page, picture('scan.jpg', 60, 200, 42, 60)], *stationery, [picture('scan.jpg'), icon, *prose(40)])
 coarse = Image.new('L', scan.size, 255)
 coarse.paste(scan.crop((60, 255, 480, 285)), (60, 400))
 joined = [picture(coarse.resize((413, 584), Image.LANCZOS), 0, 0, WIDTH, 640), picture(panel.resize((20, 40)), 0, 640, 100, 202)]
