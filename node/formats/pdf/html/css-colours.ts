@@ -84,7 +84,8 @@ const clamp = (fraction: number): number => Math.min(1, Math.max(0, fraction));
 
 /** The colour, or black or white if it would be unreadable on its background. */
 export function ensureContrast(colour: Colour, background: Colour): Colour {
-  const [light, dark] = [luminance(colour), luminance(background)].sort((a, b) => b - a) as [number, number];
+  const light = Math.max(luminance(colour), luminance(background));
+  const dark = Math.min(luminance(colour), luminance(background));
   if ((light + 0.05) / (dark + 0.05) >= CONTRAST_MIN) return colour;
   return luminance(background) > DARK_LUMINANCE_MAX ? BLACK : WHITE;
 }

@@ -110,15 +110,17 @@ describe('a CA in an HSM', () => {
     const { keyId, certificate: sha256 } = user.smime.encryption;
     assert.equal(keyStream(keyId).startsWith('key/'), true);
     const certificate = await loadCertificate(sha256);
-    const [pem, plain, encrypted] = ['to.pem', 'plain', 'cms'].map((name) => join(hsm.folder, name));
-    writeFileSync(pem!, new NodeCertificate(certificate.der).toString());
-    writeFileSync(plain!, 'hello Bob');
+    const pem = join(hsm.folder, 'to.pem');
+    const plain = join(hsm.folder, 'plain');
+    const encrypted = join(hsm.folder, 'cms');
+    writeFileSync(pem, new NodeCertificate(certificate.der).toString());
+    writeFileSync(plain, 'hello Bob');
     for (const padding of ['pkcs1', 'oaep']) {
-      const args = ['cms', '-encrypt', '-binary', '-outform', 'DER', '-aes256', '-in', plain!, '-out'];
+      const args = ['cms', '-encrypt', '-binary', '-outform', 'DER', '-aes256', '-in', plain, '-out'];
       const option = ['-keyopt', `rsa_padding_mode:${padding}`];
-      execFileSync('openssl', [...args, encrypted!, '-recip', pem!, ...option]);
+      execFileSync('openssl', [...args, encrypted, '-recip', pem, ...option]);
       const report = await decryptEnvelopedData({
-        cms: () => [readFileSync(encrypted!)],
+        cms: () => [readFileSync(encrypted)],
         keys: [{ keyId, certificate }],
         port: gateway.ports.keys,
         weakCiphers: [],
