@@ -155,6 +155,18 @@ describe('the page of a queued message', () => {
     assert.deepEqual(stage.browserErrors, []);
   });
 
+  it('shows only its own quarantine entry if another message quotes its ID', async () => {
+    const { page, web } = stage;
+    const { spoolId } = await addHeldMessage(web);
+    const quoting = `ticket-${spoolId}@old.example`;
+    await publishRules(web, { ...HOLD_FOR_OTTO, name: 'Tickets', when: { recipient: quoting } });
+    await addHeldMessage(web, [quoting]);
+    await page.goto(`${web.url}/mails/${spoolId}`);
+    const release = page.getByRole('button', { name: 'Reprocess' });
+    await release.first().waitFor();
+    assert.equal(await release.count(), 1);
+  });
+
   it('updates itself when a quarantined message is released elsewhere', async () => {
     const { page, web } = stage;
     const { spoolId, holdId } = await addHeldMessage(web);

@@ -23,7 +23,9 @@ export function QuarantineCards({ spoolId }: { spoolId: string }) {
     trpc.queue.heldEverywhere.queryOptions({ search: spoolId }, { enabled: can('queue.heldEverywhere') }),
   );
   if (query.error) return <ErrorNotice error={query.error} />;
-  return query.data?.rows.map((part) => (
+  // The search also finds other messages whose address or reason contains this ID.
+  const parts = query.data?.rows.filter((row) => row.spoolId === spoolId);
+  return parts?.map((part) => (
     <Card key={part.holdId} title={t('held.title')}>
       <LongText>
         {part.recipients.join(', ')}:{' '}
