@@ -6,16 +6,6 @@
  */
 export type PictureKind = 'scan' | 'screenshot' | 'figure' | 'decoration';
 
-const STRICTNESS: Readonly<Record<PictureKind, number>> = {
-  scan: 3,
-  screenshot: 2,
-  figure: 1,
-  decoration: 0,
-};
-
-export const isStricter = (kind: PictureKind, other: PictureKind): boolean =>
-  STRICTNESS[kind] > STRICTNESS[other];
-
 /** What is known of a picture before it is decoded. */
 export interface PicturePlace {
   /** The share of the page that it covers. */

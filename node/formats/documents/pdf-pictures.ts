@@ -16,7 +16,6 @@ import { area, type Box, type Drawing, getPageGeometry, intersect, readDrawing }
 import { isUnderText, listPagePictures, type PagePictures, type Picture } from './pdf-page-pictures.ts';
 import {
   classifyPicture,
-  isStricter,
   KINDS_TO_READ,
   PAGE_SIZED_MIN,
   type PictureKind,
@@ -24,16 +23,8 @@ import {
   type ReadingMode,
 } from './pdf-picture-kinds.ts';
 import { findLetterhead, measurePrint } from './pdf-print.ts';
-import {
-  encodeRaster,
-  identifyDrawing,
-  listWholePictures,
-  paintRaster,
-  type Raster,
-  shrinkPhoto,
-} from './pdf-raster.ts';
+import { encodeRaster, identifyRaster, paintRaster, type Raster, shrinkPhoto } from './pdf-raster.ts';
 import { countBodyCharacters, isMostlyIn, TITLE_SIZE_MIN } from './pdf-regions.ts';
-import { hasSameShape, Repetitions } from './pdf-repetitions.ts';
 import type { TextRun } from './pdf-runs.ts';
 import type { ReaderContext } from './reader-context.ts';
 
@@ -48,6 +39,11 @@ interface Measurement extends PicturePixels {
   readonly isPhoto: boolean;
 }
 
+interface Examination {
+  readonly measurement: Measurement;
+  readonly kind: PictureKind;
+}
+
 // The budget, in processor time.
 /** For this long, every page is decoded. A file with more possible scans than fit is most likely scanned. */
 const THOROUGH_MS_MAX = 4_000;
@@ -59,24 +55,21 @@ const END_MS = 14_000;
 export class PdfPictures {
   readonly #context: ReaderContext;
   readonly #mode: ReadingMode;
-  readonly #repetitions: Repetitions;
   readonly #start = process.cpuUsage();
   /** The pages with pictures. */
   readonly #pages: Page[] = [];
-  readonly #decodedPages = new Set<Page>();
   readonly #measurements = new Map<Picture, Measurement>();
-  /** The backgrounds that turned out not to be scans, keyed by the result of `identifyDrawing`. */
-  readonly #backgrounds = new Map<string, Measurement>();
+  /** By pixels and place, so that a logo or stationery is examined once, however many pages repeat it. */
+  readonly #examinations = new Map<string, Examination>();
   /** The number of pages with any text or picture. */
   #nonEmptyPageCount = 0;
   /** The number of pages that have a title as text, but whose body may be drawn as outlines and cannot be extracted. */
   #outlinedPageCount = 0;
 
-  constructor(bytes: Buffer, context: ReaderContext) {
+  constructor(context: ReaderContext) {
     this.#context = context;
     if (context.isPreview) this.#mode = 'preview';
     else this.#mode = context.hasOcr ? 'with-ocr' : 'without-ocr';
-    this.#repetitions = new Repetitions(bytes);
   }
 
   /** `characters` is the length of the page's text without white space. */
@@ -95,7 +88,6 @@ export class PdfPictures {
     if (!page.isComplete && this.#mustRead('figure')) this.#context.reportUnreadable('no-text');
     if (characters > 0 || page.pictures.length > 0) this.#nonEmptyPageCount += 1;
     if (page.pictures.length > 0) this.#pages.push(page);
-    this.#repetitions.addPlaces(page.number, page.pictures);
   }
 
   /** Decodes and classifies the pictures, and reports the file if it is unreadable. Call after the last page. */
@@ -134,22 +126,8 @@ export class PdfPictures {
     );
   }
 
-  /** Whether the page has an unmeasured picture that must be read, and that is not known to repeat an examined one. */
-  #isUndecided(page: Page): boolean {
-    const pending = page.pictures.filter((picture) => this.#isPending(picture));
-    if (pending.length === 0) return false;
-    if (!this.#isReport || this.#decodedPages.has(page) || this.#mayBeScanned(page)) return true;
-    if (!this.#repetitions.isRepetition(page.number, pending)) return true;
-    return pending.some((place) => this.#mayRepeatAsStricterKind(place));
-  }
-
-  /** Whether a picture from another page would be of a stricter kind in this place, as stationery is under less text. */
-  #mayRepeatAsStricterKind(place: Picture): boolean {
-    return [...this.#measurements].some(([examined, pixels]) => {
-      if (!hasSameShape(examined.box, place.box)) return false;
-      const kind = classifyPicture(place, this.#isReport, pixels);
-      return this.#mustRead(kind) && isStricter(kind, this.#classify(examined));
-    });
+  #isUndecided({ pictures }: Page): boolean {
+    return pictures.some((picture) => this.#isPending(picture));
   }
 
   /** How much the page counts towards an unreadable document for having pictures and little text (pdf-bare-pages.ts). */
@@ -182,18 +160,13 @@ export class PdfPictures {
     }
   }
 
-  /** Possible scans come first, and possible repetitions last. The file is opened once for each batch. */
+  /** Possible scans come first. The file is opened once for each batch. */
   #listBatches(): { pixelsMax: number; pages: Page[] }[] {
     const bySize = this.#pages.toSorted((a, b) => b.pictures[0]!.share - a.pictures[0]!.share);
-    const {
-      scans = [],
-      newPlaces = [],
-      others = [],
-    } = Object.groupBy(bySize, (page) => {
-      if (this.#mayBeScanned(page) || hasLittleText(page)) return 'scans';
-      return this.#repetitions.hasNewPlace(page.number) ? 'newPlaces' : 'others';
-    });
-    return [scans, newPlaces, others]
+    const { scans = [], others = [] } = Object.groupBy(bySize, (page) =>
+      this.#mayBeScanned(page) || hasLittleText(page) ? 'scans' : 'others',
+    );
+    return [scans, others]
       .flatMap((group) => [...Map.groupBy(group, ({ pixelsMax }) => pixelsMax)])
       .map(([pixelsMax, pages]) => ({ pixelsMax, pages }));
   }
@@ -207,19 +180,15 @@ export class PdfPictures {
   }
 
   async #decodePage(proxy: PDFPageProxy, page: Page): Promise<void> {
-    this.#decodedPages.add(page);
     const drawing = await readDrawing(proxy);
     for (const picture of page.pictures) {
       const whole = page.pictures.find((other) => this.#includes(other, picture));
       // A detail in a figure is measured on its own, since it may be a screenshot.
       if (whole && this.#classify(whole) !== 'figure')
         this.#measurements.set(picture, this.#measurements.get(whole)!);
-      else if (picture.isBackground)
-        await this.#examineBackground(proxy, omit(drawing, page.foreground), picture);
+      else if (picture.isBackground) await this.#examine(proxy, omit(drawing, page.foreground), picture);
       else if (this.#isWorthMeasuring(picture, page)) await this.#examine(proxy, drawing, picture, whole);
     }
-    if (page.pictures.every((picture) => this.#measurements.has(picture)))
-      this.#repetitions.addExamined(await listWholePictures(proxy, drawing));
     proxy.cleanup();
   }
 
@@ -232,28 +201,26 @@ export class PdfPictures {
     return kind === 'scan' || (kind !== 'decoration' && !measurement.isPhoto);
   }
 
-  /** Reuses the measurement of repeated stationery, unless the page has so little text that it now counts as a scan. */
-  async #examineBackground(proxy: PDFPageProxy, drawing: Drawing, picture: Picture): Promise<void> {
-    const key = await identifyDrawing(proxy, drawing);
-    const known = key === null ? undefined : this.#backgrounds.get(key);
-    if (known && classifyPicture(picture, this.#isReport, known) !== 'scan') {
-      this.#measurements.set(picture, known);
-      return;
-    }
-    await this.#examine(proxy, drawing, picture);
-    const measurement = this.#measurements.get(picture);
-    if (key !== null && measurement && this.#classify(picture) !== 'scan')
-      this.#backgrounds.set(key, measurement);
-  }
-
   /** A picture that cannot be decoded gets no measurement. A figure is not passed to the context if `whole` includes it. */
   async #examine(proxy: PDFPageProxy, drawing: Drawing, picture: Picture, whole?: Picture): Promise<void> {
-    const raster = await paintRaster(proxy, drawing, picture.box);
+    const { box, share, isBackground } = picture;
+    const key = [await identifyRaster(proxy, drawing, box), share, isBackground, whole !== undefined].join();
+    const known = this.#examinations.get(key);
+    // The kind also depends on the text: stationery may count as a scan where less text covers it.
+    if (known && classifyPicture(picture, this.#isReport, known.measurement) === known.kind) {
+      this.#measurements.set(picture, known.measurement);
+      return;
+    }
+    const raster = await paintRaster(proxy, drawing, box);
     if (raster === null) return;
     const measurement = measure(raster, picture);
     this.#measurements.set(picture, measurement);
     const kind = this.#classify(picture);
-    if (!this.#mustRead(kind) || (whole && kind === 'figure')) return;
+    this.#examinations.set(key, { measurement, kind });
+    if (this.#mustRead(kind) && !(whole && kind === 'figure')) this.#passToContext(raster, measurement, kind);
+  }
+
+  #passToContext(raster: Raster, measurement: Measurement, kind: PictureKind): void {
     const isScan = kind === 'scan';
     if (kind === 'figure')
       this.#context.readFigure(encodeRaster(measurement.isPhoto ? shrinkPhoto(raster) : raster));

@@ -1,4 +1,5 @@
 /** Paints the decoded pictures in a part of a PDF page into one grey picture, which joins strips, tiles and layers. */
+import { hash } from 'node:crypto';
 import type { PDFPageProxy } from 'unpdf/pdfjs';
 import {
   area,
@@ -8,7 +9,6 @@ import {
   type Matrix,
   multiply,
   type PaintedPicture,
-  transformBox,
 } from './pdf-drawing.ts';
 
 export interface Raster {
@@ -26,8 +26,6 @@ interface DecodedPicture {
   /** `ImageKind` of PDF.js. A stencil has none. */
   readonly kind?: number;
   readonly data: Uint8Array;
-  /** Its object, such as `12R`, unless it is part of the page's content. */
-  readonly ref?: string | null;
 }
 
 const RGB_KIND = 2;
@@ -38,14 +36,15 @@ const RASTER_PIXELS_MAX = 6_000_000;
 const PHOTO_PIXELS_MAX = 2_100_000;
 /** Limits the time for pictures that lie on top of each other. */
 const LAYERS_MAX = 12;
-/** A picture of which less than this share is visible counts as cropped. */
-const WHOLE_SHARE_MIN = 0.95;
+
+/** PDF.js keeps the pixels of a picture that several pages share, so they are hashed once. */
+const digests = new WeakMap<Uint8Array, string>();
 
 /** Returns null if a part of the box could not be decoded. */
 export async function paintRaster(page: PDFPageProxy, drawing: Drawing, box: Box): Promise<Raster | null> {
   const sumAreas = (boxes: readonly Box[]): number =>
     boxes.reduce((sum, other) => sum + area(intersect(other, box)), 0);
-  const painted = drawing.painted.filter((picture) => area(intersect(picture.box, box)) > 0);
+  const painted = drawing.painted.filter((picture) => overlaps(picture.box, box));
   if (sumAreas(drawing.skipped) > area(box) / 10) return null;
   if (sumAreas(painted.map((picture) => picture.box)) > LAYERS_MAX * area(box)) return null;
   const layers: [PaintedPicture, DecodedPicture][] = [];
@@ -65,39 +64,28 @@ export async function paintRaster(page: PDFPageProxy, drawing: Drawing, box: Box
   return raster;
 }
 
-export interface WholePicture {
-  /** Its object number. It is 0 for a picture that has none, or that was not decoded. */
-  readonly id: number;
-  readonly box: Box;
-}
-
-/** The pictures that a page shows without cropping them. */
-export function listWholePictures(page: PDFPageProxy, drawing: Drawing): Promise<WholePicture[]> {
-  const whole = drawing.painted.filter(
-    ({ box, matrix }) => area(box) >= WHOLE_SHARE_MIN * area(transformBox(matrix, [])),
-  );
-  return Promise.all(
-    whole.map(async ({ source, box }) => {
-      const picture = await resolvePicture(page, source);
-      return { id: Number.parseInt(picture?.ref ?? '0', 10), box };
-    }),
-  );
-}
-
-/** Equal for pages that show the same stored pictures in the same way. Null if a picture is inline or was not decoded. */
-export async function identifyDrawing(
-  page: PDFPageProxy,
-  { painted, skipped }: Drawing,
-): Promise<string | null> {
+/** Equal wherever `paintRaster` has the same result: the same pixels are painted into the same box in the same way. */
+export async function identifyRaster(page: PDFPageProxy, drawing: Drawing, box: Box): Promise<string> {
+  const painted = drawing.painted.filter((picture) => overlaps(picture.box, box));
   const layers = await Promise.all(
-    painted.map(async ({ source, matrix, box }) => ({
-      ref: (await resolvePicture(page, source))?.ref,
-      matrix,
-      box,
+    painted.map(async ({ source, ...placement }) => ({
+      ...placement,
+      pixels: identifyPixels(await resolvePicture(page, source)),
     })),
   );
-  return layers.every(({ ref }) => ref) ? JSON.stringify([layers, skipped]) : null;
+  const skipped = drawing.skipped.filter((other) => overlaps(other, box));
+  return hash('sha256', JSON.stringify({ box, layers, skipped }));
 }
+
+function identifyPixels(decoded: DecodedPicture | null): string | null {
+  if (!decoded?.data) return null;
+  const { width, height, kind, data } = decoded;
+  const digest = digests.get(data) ?? hash('sha256', data);
+  digests.set(data, digest);
+  return [width, height, kind, digest].join();
+}
+
+const overlaps = (a: Box, b: Box): boolean => area(intersect(a, b)) > 0;
 
 /** Keeps every second pixel in each direction if it is large. */
 export function shrinkPhoto(raster: Raster): Raster {

@@ -28,7 +28,7 @@ type FileCollector = (file: Buffer) => void;
 export async function readPdf(bytes: Buffer, context: ReaderContext): Promise<void> {
   const files: Buffer[] = [];
   const onFile: FileCollector = (file) => files.push(file);
-  const pictures = new PdfPictures(bytes, context);
+  const pictures = new PdfPictures(context);
   await consoleLock.run(async () => {
     const { warn } = console;
     console.warn = (message: unknown): void => {

@@ -211,6 +211,7 @@ describe('picture detection in a PDF', () => {
     ['stationery-under-less-text', 9_000, ['page']],
     ['logo-in-place-of-emblem', 9_000, ['illustration']],
     ['thumbnail-in-place-of-emblem', 9_000, ['illustration']],
+    ['stretched-in-place-of-emblem', 9_000, ['illustration']],
     ['thumbnail-in-place-of-stationery', 9_000, ['page']],
     ['emblem-in-report', 9_000, []],
     ['long-report', 15_000, []],
@@ -232,17 +233,21 @@ describe('picture detection in a PDF', () => {
     assert.deepEqual(await listPlacementsAndCauses(pdf.fill(0, start, start + 600), false), ['no-text']);
   });
 
-  for (const [name, expected] of Object.entries({
-    'merged-letters': [],
-    'scan-in-place-of-stationery': ['no-text'],
-  }))
-    it(`accepts only copies of a background when there is no time to decode them all: ${name}`, async (t) => {
+  for (const name of ['merged-letters', 'scan-in-place-of-stationery'])
+    it(`reports ${name} as unreadable when there is no time to decode every page`, async (t) => {
       let usedMs = 12_000;
       t.mock.method(process, 'cpuUsage', () => {
         usedMs += 400;
         return { user: usedMs * 1000, system: 0 };
       });
-      assert.deepEqual(await listPlacementsAndCauses(load(name), false), expected);
+      assert.deepEqual(await listPlacementsAndCauses(load(name), false), ['no-text']);
+    });
+
+  for (const name of ['long-report', 'merged-letters'])
+    it(`examines the picture that every page of ${name} repeats only once`, async (t) => {
+      const add = t.mock.method(PictureCollector.prototype, 'add');
+      assert.equal((await listPlacementsAndCauses(load(name))).length, 1);
+      assert.equal(add.mock.callCount(), 1);
     });
 
   for (const hasOcr of [true, false])

@@ -223,6 +223,7 @@ emblem_page = [*prose(8), picture(photo, 60, 400, 400, 100)]
 later_pages = [*[emblem_page] * 7, [*prose(8), picture('screenshot.jpg', 60, 400, 400, 100)]]
 write('logo-in-place-of-emblem', [*emblem_page, picture('screenshot.jpg', 60, 735, 400, 100)], *later_pages)
 write('thumbnail-in-place-of-emblem', [*emblem_page, picture('screenshot.jpg', 60, 200, 60, 15)], *later_pages)
+write('stretched-in-place-of-emblem', [*emblem_page, picture('screenshot.jpg', 60, 200, 30, 30)], *later_pages)
 write('thumbnail-in-place-of-stationery', [*emblem_page, picture('scan.jpg', 60, 200, 42, 60)], *stationery, [picture('scan.jpg'), icon, *prose(40)])
 coarse = Image.new('L', scan.size, 255)
 coarse.paste(scan.crop((60, 255, 480, 285)), (60, 400))
