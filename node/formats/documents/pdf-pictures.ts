@@ -160,13 +160,19 @@ export class PdfPictures {
     }
   }
 
-  /** Possible scans come first. The file is opened once for each batch. */
+  /** Possible scans come first, and likely repetitions last. The file is opened once for each batch. */
   #listBatches(): { pixelsMax: number; pages: Page[] }[] {
     const bySize = this.#pages.toSorted((a, b) => b.pictures[0]!.share - a.pictures[0]!.share);
-    const { scans = [], others = [] } = Object.groupBy(bySize, (page) =>
-      this.#mayBeScanned(page) || hasLittleText(page) ? 'scans' : 'others',
-    );
-    return [scans, others]
+    const withNewPlace = findPagesWithNewPlace(this.#pages);
+    const {
+      scans = [],
+      newPlaces = [],
+      others = [],
+    } = Object.groupBy(bySize, (page) => {
+      if (this.#mayBeScanned(page) || hasLittleText(page)) return 'scans';
+      return withNewPlace.has(page) ? 'newPlaces' : 'others';
+    });
+    return [scans, newPlaces, others]
       .flatMap((group) => [...Map.groupBy(group, ({ pixelsMax }) => pixelsMax)])
       .map(([pixelsMax, pages]) => ({ pixelsMax, pages }));
   }
@@ -232,6 +238,17 @@ export class PdfPictures {
     const { user, system } = process.cpuUsage(this.#start);
     return (user + system) / 1000;
   }
+}
+
+/** The pages that have a picture where no earlier page has one. */
+function findPagesWithNewPlace(pages: readonly Page[]): Set<Page> {
+  const firstPages = new Map<string, Page>();
+  for (const page of pages)
+    for (const { box } of page.pictures) {
+      const place = Object.values(box).map(Math.round).join();
+      if (!firstPages.has(place)) firstPages.set(place, page);
+    }
+  return new Set(firstPages.values());
 }
 
 /** Leaves out the pictures that lie wholly in one of the boxes. */

@@ -37,7 +37,7 @@ const PHOTO_PIXELS_MAX = 2_100_000;
 /** Limits the time for pictures that lie on top of each other. */
 const LAYERS_MAX = 12;
 
-/** PDF.js keeps the pixels of a picture that several pages share, so they are hashed once. */
+/** Saves hashing the pixels again where PDF.js keeps them for several pages. */
 const digests = new WeakMap<Uint8Array, string>();
 
 /** Returns null if a part of the box could not be decoded. */
@@ -64,7 +64,7 @@ export async function paintRaster(page: PDFPageProxy, drawing: Drawing, box: Box
   return raster;
 }
 
-/** Equal wherever `paintRaster` has the same result: the same pixels are painted into the same box in the same way. */
+/** Equal only if the same pixels are painted into the same box in the same way, so that `paintRaster` has the same result. */
 export async function identifyRaster(page: PDFPageProxy, drawing: Drawing, box: Box): Promise<string> {
   const painted = drawing.painted.filter((picture) => overlaps(picture.box, box));
   const layers = await Promise.all(

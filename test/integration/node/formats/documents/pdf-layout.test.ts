@@ -243,6 +243,18 @@ describe('picture detection in a PDF', () => {
       assert.deepEqual(await listPlacementsAndCauses(load(name), false), ['no-text']);
     });
 
+  it('searches a picture in a new place before the repetitions use up the time', async (t) => {
+    let usedMs = 12_000;
+    t.mock.method(process, 'cpuUsage', () => {
+      usedMs += 200;
+      return { user: usedMs * 1000, system: 0 };
+    });
+    assert.deepEqual(await listPlacementsAndCauses(load('screenshot-in-long-report'), false), [
+      'illustration',
+      'no-text',
+    ]);
+  });
+
   for (const name of ['long-report', 'merged-letters'])
     it(`examines the picture that every page of ${name} repeats only once`, async (t) => {
       const add = t.mock.method(PictureCollector.prototype, 'add');
