@@ -98,7 +98,7 @@ it('connects Google Workspace from a file, and exports a file without secrets th
     return run('apply', '-f', saveFile('wanted.yaml', stringify({ directories })));
   };
   const refused = await apply({});
-  assert.match(refused.out + refused.err, /`secretFile` is required/);
+  assert.match(refused.out + refused.err, /cloud\.secretFile: is missing: name a file/);
   assert.match(await expectSuccess(apply({ secretFile: 'key.json' })), /not read until you confirm/);
   assert.match(await expectSuccess(apply({ secretFile: 'key.json' })), /No change/);
   assert.match(await expectSuccess(run('directories', 'preview', 'lab')), /List lab people: 3 users/);
