@@ -49,6 +49,8 @@ export interface TrimRules {
   readonly keys: KeyRing;
   /** Node ids of all gateways with a log. Only their acknowledgements and signatures count. */
   readonly gateways: readonly string[];
+  /** The gateways' names by node id, for `heldBy`. Without a name, it shows the id. */
+  readonly names?: ReadonlyMap<string, string>;
   /** Wall clock, used only to determine how long a gateway has been silent. */
   readonly nowMs: number;
   readonly retainedEvents?: bigint;
@@ -139,7 +141,7 @@ async function planTrim(rules: TrimRules): Promise<TrimPlan | null> {
 function computeTrimLimit(
   head: Head,
   acks: readonly KeyValue[],
-  { gateways, nowMs, retainedEvents = RETAINED_EVENTS, silentMs = UNRESPONSIVE_MS }: TrimRules,
+  { gateways, names, nowMs, retainedEvents = RETAINED_EVENTS, silentMs = UNRESPONSIVE_MS }: TrimRules,
 ): { position: Position; heldBy: string } {
   let limit = { position: head.position - retainedEvents, heldBy: '' };
   for (const { key, value } of acks) {
@@ -147,7 +149,7 @@ function computeTrimLimit(
     const ack = decodeAck(value);
     if (!ack || !gateways.includes(node) || nowMs - ack.atMs > silentMs) continue;
     if (ack.position < limit.position)
-      limit = { position: ack.position, heldBy: `${node} at ${ack.position}` };
+      limit = { position: ack.position, heldBy: `${names?.get(node) ?? node} at ${ack.position}` };
   }
   return limit;
 }

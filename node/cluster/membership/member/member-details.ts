@@ -121,15 +121,15 @@ async function loadStorage(ports: DetailsPorts, bytes: number): Promise<EtcdStor
   const { settings, quorum, keyRing, gateways } = ports;
   const { clusterId } = ports.file();
   const rules = createTrimRules({ settings, clusterId, keys: keyRing }, quorum, gateways.members);
-  const state = await readTrimState({ ...rules, timeoutMs: STORAGE_TIMEOUT_MS }).catch(() => null);
+  const names = new Map(gateways.members.map(({ node, name }) => [node, name]));
+  const state = await readTrimState({ ...rules, names, timeoutMs: STORAGE_TIMEOUT_MS }).catch(() => null);
   if (!state) return null;
   const { quotaBytes } = settings.cluster.etcd;
   const { floor, head, heldBy } = state;
-  const holder = gateways.members.find(({ node }) => heldBy.startsWith(`${node} `));
   return {
     floor: String(floor),
     head: String(head),
-    heldBy: holder ? heldBy.replace(holder.node, () => holder.name) : heldBy,
+    heldBy,
     bytes,
     quotaBytes,
     isLarge: bytes > quotaBytes * LARGE_FRACTION,

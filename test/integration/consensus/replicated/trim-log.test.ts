@@ -107,8 +107,11 @@ describe('trimming the quorum', () => {
         timeoutMs: 1000,
       };
       const gateways = [first.signer.node, second.signer.node];
-      const state = await readTrimState({ ...trimOptions, gateways, nowMs: Date.now(), retainedEvents: 20n });
+      const rules = { ...trimOptions, gateways, nowMs: Date.now(), retainedEvents: 20n };
+      const state = await readTrimState(rules);
       assert.deepEqual(state, { head: 60n, floor: 20n, heldBy: `${second.signer.node} at 20` });
+      const names = new Map([[second.signer.node, 'gateway-2']]);
+      assert.equal((await readTrimState({ ...rules, names }))?.heldBy, 'gateway-2 at 20');
       const alone = await trim(cluster, { nowMs, gateways: [first.signer.node] });
       assert.equal(alone.floor, 40n);
       second.log = await cluster.open(second, options);
