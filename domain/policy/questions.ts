@@ -1,0 +1,46 @@
+/**
+ * The questions that a sender is asked about doubtful recipients, and the facts behind them (ADR 0058). Decision records and
+ * quarantined messages store these types, so fields may only be added. Pure.
+ */
+
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+
+/** Both count from when the question was asked. Three days let a question from Friday wait until Monday. */
+export const REMIND_AFTER_MS = 4 * HOUR_MS;
+export const EXPIRE_AFTER_MS = 3 * DAY_MS;
+
+/** What the history of the sender's organisation says about an external recipient. */
+export interface CorrespondentFacts {
+  /** A message has been delivered to the address, or a sender has confirmed it. */
+  readonly isKnown: boolean;
+  /** Set if the address is not known, and resembles a known address or domain, or a large provider's domain. */
+  readonly lookAlike?: LookAlike | undefined;
+}
+
+export interface LookAlike {
+  /** The address that was probably meant. Absent if it would reveal an address or a domain that the author has not used. */
+  readonly suggestion?: string | undefined;
+}
+
+/** `rule`: the rule asks for another reason than the history of the address. */
+export interface AddressQuestion extends LookAlike {
+  readonly topic: 'address';
+  readonly doubt: 'look-alike' | 'first-contact' | 'rule';
+}
+
+/** Asked once for all recipients of a message. */
+export interface ListQuestion {
+  readonly topic: 'list';
+  /** The number of external addresses in To and Cc. */
+  readonly count: number;
+}
+
+export type Question = AddressQuestion | ListQuestion;
+export type QuestionTopic = Question['topic'];
+
+/** A question as its sender sees it. `recipient` is set for a question about an address. */
+export type SenderQuestion = (AddressQuestion & { readonly recipient: string }) | ListQuestion;
+
+export const ANSWERS = ['send', 'discard', 'expired'] as const;
+export type Answer = (typeof ANSWERS)[number];
+export type Answers = Readonly<Partial<Record<QuestionTopic, Answer>>>;
