@@ -109,6 +109,11 @@ const actionSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('backToSender'), text: headerValue.optional() }),
   z.strictObject({ do: z.literal('hold'), reason: headerValue.optional() }),
   z.strictObject({ do: z.literal('delete') }),
+  /**
+   * Withholds the message until its sender confirms the recipient, by default only if it is protected. The only action of
+   * its rule, which never ends evaluation (planning/plan-questions.ts).
+   */
+  z.strictObject({ do: z.literal('askSender'), about: z.enum(['protected', 'all']).optional() }),
   /** Forwards the message, protected for each target as the pass specifies. With `instead`, the original recipient gets no copy. */
   z.strictObject({ do: z.literal('forward'), to: mailboxes, instead: z.boolean().default(false) }),
   /** Sends the copy by the row of `send.routes` with this name, unless the recipient is in one of the gateway's domains. */
@@ -160,6 +165,7 @@ export const CARDINALITY: Readonly<Record<Action['do'], Cardinality>> = {
   backToSender: 'exclusive',
   hold: 'exclusive',
   delete: 'exclusive',
+  askSender: 'exclusive',
   forward: 'auxiliary',
   route: 'auxiliary',
   makeKeys: 'repeatable',
@@ -204,6 +210,8 @@ export function toHeaderEdits(action: Action): HeaderEdit[] {
     case 'forward':
     case 'route':
       return []; // See plan-pass.ts.
+    case 'askSender':
+      return []; // See plan-questions.ts.
     case 'scan':
       return []; // See plan-scan.ts.
     case 'proof':

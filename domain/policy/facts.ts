@@ -8,6 +8,7 @@ import type { MessageFormat } from '#domain/pki/partners/partner.ts';
 import type { ContentFacts } from './content-facts.ts';
 import type { FirstDecision } from './first-decision.ts';
 import type { CheckResults } from './mail-authentication.ts';
+import type { CorrespondentFacts, QuestionFacts } from './questions.ts';
 import type { Reason } from './reasons.ts';
 import type { ScanResult } from './scan-result.ts';
 
@@ -145,6 +146,8 @@ export interface MailFacts {
   readonly senderPerson?: UserFacts;
   readonly subject: string;
   readonly sizeBytes: number;
+  /** From inside: the number of addresses in To and Cc that are outside the sender's organisation. */
+  readonly visibleExternalCount?: number;
   readonly attachments: readonly AttachmentFacts[];
   /** Absent unless a rule needs it (detected-types.ts). For a message that is only described, the declared types stand in. */
   readonly detectedFiles?: readonly DetectedFile[];
@@ -323,6 +326,10 @@ export interface RecipientFacts {
   readonly tlsFailure?: string;
   /** After such a TLS failure, the message was quarantined for lack of another method, and has now been released. */
   readonly retriesTls?: true;
+  /** For an external recipient of a message from inside. Absent unless a rule needs it, and while the history is unavailable. */
+  readonly correspondent?: CorrespondentFacts;
+  /** Absent unless the sender may be asked about this recipient, or may have been. */
+  readonly question?: QuestionFacts;
   /** Set if the message is being decided again. */
   readonly firstDecision?: FirstDecision;
   /** The message was taken over from a gateway with release 0.3.0, which had bound it to verified TLS. */

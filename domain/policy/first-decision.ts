@@ -1,6 +1,7 @@
 /** The stored part of a message's first decision for one recipient, so that a later decision cannot protect it less. Pure. */
 
 import type { Pass } from './actions.ts';
+import type { Question } from './questions.ts';
 import type { SignInMethod } from './sign-in-methods.ts';
 
 /** A storage format (`SpoolHeader.firstDecisions`), so fields may only be added. */
@@ -16,6 +17,9 @@ export interface FirstDecision {
   readonly isConfidential?: true;
   /** The rules at the time of acceptance stopped the message, or their result cannot be established. */
   readonly obstacle?: 'stopped' | 'unknown';
+  /** What the sender has been asked about this recipient, and when. Only answers or an operator settle these. */
+  readonly questions?: readonly Question[];
+  readonly askedAtMs?: number;
 }
 
 export interface EncryptedCopy {

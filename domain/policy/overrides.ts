@@ -10,6 +10,7 @@ export const OVERRIDES = {
   unreadable: '(unreadable content)',
   firstDecision: '(first decision)',
   bounce: '(bounce without key)',
+  recipientCheck: '(recipient check)',
 } as const;
 
 type OverrideKind = keyof typeof OVERRIDES;

@@ -15,6 +15,8 @@ export interface CorrespondentFacts {
   readonly isKnown: boolean;
   /** Set if the address is not known, and resembles a known address or domain, or a large provider's domain. */
   readonly lookAlike?: LookAlike | undefined;
+  /** The author has confirmed before that this message's visible recipients may see each other. */
+  readonly isListConfirmed?: true | undefined;
 }
 
 export interface LookAlike {
@@ -44,3 +46,24 @@ export type SenderQuestion = (AddressQuestion & { readonly recipient: string }) 
 export const ANSWERS = ['send', 'discard', 'expired'] as const;
 export type Answer = (typeof ANSWERS)[number];
 export type Answers = Readonly<Partial<Record<QuestionTopic, Answer>>>;
+
+/** The state of the questions about one recipient. */
+export interface QuestionFacts {
+  /** How the author can answer: on a page, by sending the message again with a code, or not at all, like an application. */
+  readonly channel: 'page' | 'code' | 'none';
+  /** False if a bounce would reach nobody. */
+  readonly canBounce: boolean;
+  /** A valid confirmation code counts as `send`. */
+  readonly answers: Answers;
+  /** When the questions were first asked, or are about to be. */
+  readonly askedAtMs: number;
+}
+
+/** What a quarantined message waits for. */
+export interface QuestionWait {
+  /** The ids of its open questions. */
+  readonly ids: readonly string[];
+  /** Absent once the sender has been reminded. */
+  readonly remindAtMs?: number | undefined;
+  readonly expiresAtMs: number;
+}

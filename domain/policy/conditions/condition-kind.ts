@@ -16,7 +16,7 @@ export type DescribeValue = (mail: MailFacts, recipient: RecipientFacts) => stri
 
 /** The input field for the condition's value in the admin UI. */
 export type ConditionField =
-  | { readonly type: 'nothing' | 'yesno' | 'text' | 'texts' | 'patterns' | 'megabytes' }
+  | { readonly type: 'nothing' | 'yesno' | 'text' | 'texts' | 'patterns' | 'megabytes' | 'count' }
   | { readonly type: 'attachment' | 'header' | 'attribute' | 'group' }
   | {
       readonly type: 'content';

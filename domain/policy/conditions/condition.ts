@@ -1,6 +1,6 @@
 /**
- * Rule conditions: the groups `all`, `any` and `not`, and the kinds in `address-conditions.ts`, `directory-conditions.ts` and
- * `message-conditions.ts`. A kind's type, schema, test and validation all come from its one definition.
+ * Rule conditions: the groups `all`, `any` and `not`, and the kinds in the `*-conditions.ts` files.
+ * A kind's type, schema, test and validation all come from its one definition.
  */
 import { z } from 'zod';
 import type { DirectoryNames } from '../facts.ts';
@@ -8,6 +8,7 @@ import { type Reason, reason } from '../reasons.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
 import { ADDRESS_CONDITIONS } from './address-conditions.ts';
 import type { ConditionDefinition, Test } from './condition-kind.ts';
+import { CORRESPONDENT_CONDITIONS } from './correspondent-conditions.ts';
 import { DIRECTORY_CONDITIONS } from './directory-conditions.ts';
 import { AUTHENTICATION_CONDITIONS, MESSAGE_CONDITIONS } from './message-conditions.ts';
 import type { Definitions } from './rule-set-definitions.ts';
@@ -16,6 +17,7 @@ const DEPTH_MAX = 16; // An auditor could not follow deeper nesting.
 
 export const CONDITION_KINDS = {
   ...ADDRESS_CONDITIONS,
+  ...CORRESPONDENT_CONDITIONS,
   ...DIRECTORY_CONDITIONS,
   ...MESSAGE_CONDITIONS,
   ...AUTHENTICATION_CONDITIONS,

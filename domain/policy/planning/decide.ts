@@ -11,6 +11,8 @@
  *   failed. If the rules fall short, encryption is added (raise-to-floor.ts) or the message is not sent.
  *
  * If neither applies, a precautionary rule may still add encryption (plan-precaution.ts).
+ *
+ * Last, the copies for a doubtful recipient are withheld until the sender confirms them (plan-questions.ts).
  */
 
 import type { MailFacts, RecipientFacts } from '../facts.ts';
@@ -35,6 +37,7 @@ import {
 import { planKeys } from './plan-keys.ts';
 import { decideWithPrecaution } from './plan-precaution.ts';
 import { planProof } from './plan-proof.ts';
+import { planQuestions } from './plan-questions.ts';
 import { planScan } from './plan-scan.ts';
 import { decideWithinSizeLimit } from './plan-size.ts';
 import { planTlsFallback } from './plan-tls-fallback.ts';
@@ -90,14 +93,15 @@ function decideRecipients(ruleSetFor: RuleSetLookup, view: DecisionView): Decisi
   const factsByAddress = indexByAddress(parties);
   const hasFailedLookups = parties.some((party) => allFailedLookups(party).length > 0);
   const assumedFacts = hasFailedLookups ? indexByAddress(parties.map(withKeysAssumed)) : undefined;
+  const toContext = (recipient: RecipientFacts): PlanContext => ({
+    ruleSet: ruleSetFor(recipient.address),
+    mail,
+    recipient,
+    overrides,
+    factsByAddress,
+  });
   function decideFor(recipient: RecipientFacts): Decision {
-    const context: PlanContext = {
-      ruleSet: ruleSetFor(recipient.address),
-      mail,
-      recipient,
-      overrides,
-      factsByAddress,
-    };
+    const context = toContext(recipient);
     const withKeys = assumedFacts && planWithKeysAssumed(context, assumedFacts);
     const { plan, floor } = isPortalCopy
       ? decidePortalCopy(context)
@@ -105,7 +109,10 @@ function decideRecipients(ruleSetFor: RuleSetLookup, view: DecisionView): Decisi
     // Neither a virus scan nor a proof of delivery changes how a copy is protected.
     return { plan: planProof(planScan(quarantineIfBelow(plan, floor), context), context), floor };
   }
-  return recipients.map((recipient) => decideWithinSizeLimit(mail, recipient, decideFor));
+  return recipients.map((recipient) => {
+    const { plan, floor } = decideWithinSizeLimit(mail, recipient, decideFor);
+    return { plan: isPortalCopy ? plan : planQuestions(plan, floor, toContext(recipient)), floor };
+  });
 }
 
 const indexByAddress = (parties: readonly RecipientFacts[]): Map<string, RecipientFacts> =>

@@ -27,7 +27,7 @@ export function requiredDirectoryLookups(
     findCandidateRules(ruleSet, variant, recipient, overriddenRules, { isBeforeAuthentication: true }),
   );
   const parties = new Set(candidates.flatMap((candidate) => [...candidate.unknownParties]));
-  for (const rule of [...ruleSet.monitors, ...ruleSet.precautions]) {
+  for (const rule of [...ruleSet.monitors, ...ruleSet.precautions, ...ruleSet.questions]) {
     const { unknownParties } = evaluateRule(ruleSet, rule, mail, recipient, {
       isBeforeAuthentication: true,
     });

@@ -13,7 +13,15 @@ import { type RecipientPlan, withReasons } from './plan.ts';
 import { ruleFindingReasons, rulePosition } from './plan-content.ts';
 
 /** The effect that a rule would have had. `unreadable`: quarantine, because the content could not be read. */
-export const MONITOR_EFFECTS = ['encrypt', 'hold', 'unreadable', 'bounce', 'delete', 'deliver'] as const;
+export const MONITOR_EFFECTS = [
+  'encrypt',
+  'hold',
+  'unreadable',
+  'bounce',
+  'delete',
+  'deliver',
+  'ask',
+] as const;
 export type MonitorEffect = (typeof MONITOR_EFFECTS)[number];
 
 interface MonitorMatch {

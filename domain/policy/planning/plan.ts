@@ -4,6 +4,7 @@ import type { FailureName } from '#domain/kernel/outcome.ts';
 import type { HeaderEdit, Pass } from '../actions.ts';
 import type { RuleFinding } from '../content-facts.ts';
 import type { MailFacts, Method, SignMethod, VerifiedTlsLevel } from '../facts.ts';
+import type { Question, QuestionTopic } from '../questions.ts';
 import type { Reason } from '../reasons.ts';
 import { serialiseFacts } from '../recorded-facts.ts';
 import type { SignInMethod } from '../sign-in-methods.ts';
@@ -117,6 +118,14 @@ export interface RecipientPlan {
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };
   /** Set to the reason if the plan depends on a failed lookup (plan-failed-lookup.ts). The plan then applies only after a wait. */
   readonly awaitsLookup?: Reason;
+  /** The open questions for which the copies are withheld (plan-questions.ts). */
+  readonly questions?: readonly Question[];
+  /** The result of the other rules, which those questions or their answers have replaced. */
+  readonly withheld?: Pick<RecipientPlan, 'copies' | 'end'>;
+  /** The questions that the sender has answered with `send`. */
+  readonly confirmed?: readonly QuestionTopic[];
+  /** The fact `correspondent` is missing. If it is `required`, the plan must not be carried out. Otherwise only monitor mode needs it. */
+  readonly needsCorrespondents?: 'required' | 'optional';
   /** The rules were evaluated as if the subject contained no commands (variants.ts). */
   readonly ignoresCommands?: true;
   /** The rules were evaluated with the command `secure` added (raise-to-floor.ts). */

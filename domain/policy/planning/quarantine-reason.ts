@@ -24,6 +24,10 @@ export type QuarantineCause =
   /** The message would have left with less protection than its floor. */
   | 'below-floor'
   | 'content-unreadable'
+  /** The sender has been asked about the recipient. */
+  | 'awaits-sender'
+  /** The recipient is doubtful, and there is no sender to ask or to bounce the message to. */
+  | 'unconfirmed-recipient'
   /** The rule's `hold` action gives no reason. */
   | 'unexplained-rule'
   /** An operator stopped the message before it was processed. */
@@ -39,6 +43,8 @@ export type QuarantineCause =
 export const LOOKUP_PENDING = 'lookup-pending';
 export const PROTECTION_UNAVAILABLE = 'protection-unavailable';
 export const CONTENT_UNREADABLE = 'content-unreadable';
+export const AWAITS_SENDER = 'awaits-sender';
+export const UNCONFIRMED_RECIPIENT = 'unconfirmed-recipient';
 export const HELD_BY_RULE = 'held by rule';
 export const STOPPED = 'stopped by an administrator';
 export const BOUNCE_PENDING_REASON = 'being returned';
@@ -69,6 +75,8 @@ const CAUSE_BY_REASON = new Map<string, QuarantineCause>([
   [LOOKUP_PENDING, 'lookup-pending'],
   [PROTECTION_UNAVAILABLE, 'protection-unavailable'],
   [CONTENT_UNREADABLE, 'content-unreadable'],
+  [AWAITS_SENDER, 'awaits-sender'],
+  [UNCONFIRMED_RECIPIENT, 'unconfirmed-recipient'],
   [HELD_BY_RULE, 'unexplained-rule'],
   [STOPPED, 'stopped'],
   [BOUNCE_PENDING_REASON, 'bounce-pending'],

@@ -29,6 +29,10 @@ export const requiredSearches: SearchFinder = (ruleSet, mail, recipient, overrid
   ...reachedPrecautions({ ruleSet, mail, recipient, overrides: overriddenRules }).flatMap((rule) =>
     filterMissing(evaluateRule(ruleSet, rule, mail, recipient).undecidedSearches, recipient),
   ),
+  // The history is looked up later, so it cannot rule out a search.
+  ...(getDirection(mail.zone, recipient.isOurs) === 'outgoing' ? ruleSet.questions : []).flatMap(
+    ({ searches }) => filterMissing(searches, recipient),
+  ),
 ];
 
 const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) => {

@@ -13,7 +13,7 @@ import {
   requestConditions,
   withOverriddenExemptions,
 } from './protection-requests.ts';
-import { isDeciding, isEnabled, type Rule } from './rule.ts';
+import { isDeciding, isEnabled, isQuestionRule, type Rule } from './rule.ts';
 import { type ActionByName, findActions } from './rule-actions.ts';
 import type { RuleSet } from './rule-set.ts';
 
@@ -43,11 +43,15 @@ interface CompiledExemption {
 
 export interface CompiledRuleSet {
   readonly source: RuleSet;
-  /** The enabled rules, except precautionary ones and those in monitor mode. */
+  /** The enabled rules, except precautionary ones, those that ask the sender and those in monitor mode. */
   readonly rules: readonly CompiledRule[];
   readonly monitors: readonly CompiledRule[];
   /** The precautionary rules that are not in monitor mode. */
   readonly precautions: readonly CompiledRule[];
+  /** The rules that ask the sender, including those in monitor mode, which are not among `monitors`. */
+  readonly questions: readonly CompiledRule[];
+  /** The other enabled rules that test the history of a recipient. */
+  readonly correspondentRules: readonly CompiledRule[];
   /** The exemptions from `rules` and `precautions`. */
   readonly exemptions: readonly CompiledExemption[];
   /** Whether one of `rules` has a condition on content. */
@@ -69,7 +73,10 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
     .filter(isEnabled)
     .map((rule, position) => compileRule(rule, position, source, definitions));
   const rules = enabled.filter(({ rule }) => isDeciding(rule));
-  const monitors = enabled.filter(({ rule }) => rule.monitor);
+  const { questions = [], others = [] } = Object.groupBy(enabled, ({ rule }) =>
+    isQuestionRule(rule) ? 'questions' : 'others',
+  );
+  const monitors = others.filter(({ rule }) => rule.monitor);
   const isConversationException = compileOperand(
     source.conversationExceptions ?? [],
     'address',
@@ -80,7 +87,9 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
     rules,
     monitors,
     precautions: enabled.filter(({ rule }) => rule.precautionary && !rule.monitor),
-    exemptions: enabled.flatMap((rule) => (rule.rule.monitor ? [] : compileExemptions(rule, definitions))),
+    questions,
+    correspondentRules: others.filter(({ rule }) => testsCorrespondent(rule)),
+    exemptions: others.flatMap((rule) => (rule.rule.monitor ? [] : compileExemptions(rule, definitions))),
     testsRequests: rules.some(({ requests }) => requests.length > 0),
     proofActions: new Map(rules.map(({ rule }) => [rule.name, findActions(rule.passes, 'proof')])),
     isConversationException,
@@ -114,6 +123,9 @@ function compileExemptions({ rule, position }: CompiledRule, definitions: Defini
 
 export const testsConversation = ({ when }: Rule): boolean =>
   flattenConditions(when).some((single) => 'protectedConversation' in single);
+
+const testsCorrespondent = ({ when }: Rule): boolean =>
+  flattenConditions(when).some((single) => 'firstContact' in single || 'lookAlike' in single);
 
 function compileConfidentialTest(rule: Rule, definitions: Definitions): Test | null {
   // A reply inherits the marks of its conversation, and does not start one.

@@ -57,6 +57,8 @@ const PROOF_SCHEMA = 8;
 const REDIRECTED_PICTURES_SCHEMA = 9;
 /** The schema version that added `precautionary`. */
 const PRECAUTIONARY_SCHEMA = 9;
+/** The schema version that added the `askSender` action. */
+const QUESTIONS_SCHEMA = 9;
 const SCHEMA_2_ACTIONS: ReadonlySet<string> = new Set([
   'attachKeys',
   'forward',
@@ -103,6 +105,7 @@ const ACTION_FEATURES: readonly ActionFeature[] = [
       (action.do === 'verify' && action.removeSignature !== undefined),
   },
   { since: PROOF_SCHEMA, isUsedBy: (action) => action.do === 'proof' },
+  { since: QUESTIONS_SCHEMA, isUsedBy: (action) => action.do === 'askSender' },
 ];
 
 /** The newest rule set schema version that this program supports. */

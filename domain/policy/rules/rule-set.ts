@@ -24,7 +24,7 @@ import { problemAt, type RuleSetProblem, schemaProblems } from '../schema-proble
 import { findForwardLoops } from './forward-loops.ts';
 import { MEETING_FORMS, unencryptedMeetingWarnings } from './meeting-requests.ts';
 import { findProtectionDowngrades } from './protection-downgrades.ts';
-import { isDeciding, isEnabled, isEnforced, type Rule, ruleSchema } from './rule.ts';
+import { isDeciding, isEnabled, isEnforced, isQuestionRule, type Rule, ruleSchema } from './rule.ts';
 import { scanWarnings } from './scan-coverage.ts';
 import { findShadowedRules } from './shadowed-rules.ts';
 
@@ -183,6 +183,9 @@ function ruleProblems(
   for (const [passIndex, message] of findPassOrderProblems(rule.passes))
     report(`passes.${passIndex}`, message);
   if (rule.precautionary && !onlyEncrypts(rule)) report('passes', reason('problem.precautionaryActions'));
+  const hasOtherPass = rule.passes.length > 1 || rule.passes[0]?.deliverTo !== undefined;
+  if (isQuestionRule(rule) && (hasOtherPass || rule.passes[0]?.actions.length !== 1))
+    report('passes', reason('problem.questionActions'));
   return problems;
 }
 

@@ -22,5 +22,10 @@ export const isEnabled = ({ disabled }: Rule): boolean => disabled !== true;
 /** Whether the rule can apply to a message. */
 export const isEnforced = (rule: Rule): boolean => isEnabled(rule) && rule.monitor !== true;
 
+/** Such a rule applies to the result of the others, wherever it stands (planning/plan-questions.ts). */
+export const isQuestionRule = ({ passes }: Rule): boolean =>
+  passes.some(({ actions }) => actions.some((action) => action.do === 'askSender'));
+
 /** Whether evaluation ends at the rule if it matches. */
-export const isDeciding = (rule: Rule): boolean => isEnforced(rule) && rule.precautionary !== true;
+export const isDeciding = (rule: Rule): boolean =>
+  isEnforced(rule) && rule.precautionary !== true && !isQuestionRule(rule);
