@@ -32,6 +32,13 @@ export function wordsInBraces(subject: string): string[] {
   return textsInBraces(subject).map(normalizeCommand);
 }
 
+/** `{confirm:CODE}`, which does not depend on the rule set. Other text after the colon is not a command. */
+const CONFIRMATION = /[{｛]\s*confirm\s*[:=]\s*(\d[a-z\d]{7})\s*[}｝]/giu;
+
+export function findConfirmationCodes(subject: string): string[] {
+  return [...subject.matchAll(CONFIRMATION)].map((match) => match[1]!);
+}
+
 /** Text in square brackets, which may be a list of words or carry a value. */
 const BRACKETED = /[[［]([^[\]［］]{1,200})[\]］]/gu;
 /** An opening square bracket whose text ends at another, or never. A password can contain one: `[pw:ab[c]`. */
@@ -55,13 +62,13 @@ const hashtagWord = (text: string): string => `#${normalizeCommand(text)}`;
 
 /**
  * Everything in a subject that may be meant as a command: `{a}` as `a`, `[b]` as `[b]`, `{c` or `c}` as `{c`, and `#d` as
- * `#d`. `[e, f:value]` also counts as `[e]` and `[f:]`, and `[g` or `g]` as `[g`.
+ * `#d`. `[e, f:value]` also counts as `[e]` and `[f:]`, and `[g` or `g]` as `[g`. Confirmation codes are left out.
  */
 export function findCommandCandidates(subject: string): string[] {
   const halfBraced = subject.normalize('NFC').replace(COMMAND, ' ').matchAll(HALF_BRACED);
   const halfBracketed = subject.normalize('NFC').replace(BRACKETED, '|').matchAll(HALF_BRACKETED);
   return [
-    ...wordsInBraces(subject),
+    ...wordsInBraces(subject.replace(CONFIRMATION, '')),
     ...[...subject.matchAll(BRACKETED)].flatMap(([, text = '']) => [
       ...new Set([bracketedWord(text), ...text.split(',').map(itemWord)]),
     ]),
@@ -85,7 +92,7 @@ export function textsInBraces(subject: string): string[] {
 /**
  * Removes the given commands from a subject, or returns it unchanged if it has none. `commands` are normalised by
  * `normalizeCommand` and have no braces. One that ends with `=` is removed along with its value; one in square brackets
- * or after `#` is written that way instead of in braces.
+ * or after `#` is written that way instead of in braces. Confirmation codes are always removed.
  */
 export function removeCommands(subject: string, commands: ReadonlySet<string>): string {
   let rest = subject;
@@ -102,6 +109,7 @@ const DEPTH_MAX = 10; // Deeper nesting can only be an attempt to smuggle a comm
 
 function removeCommandsOnce(subject: string, commands: ReadonlySet<string>): string {
   const rest = removeUnclosedValue(subject, commands)
+    .replace(CONFIRMATION, '')
     .replace(COMMAND, (match, word: string) => (isCommand(normalizeCommand(word), commands) ? '' : match))
     .replace(BRACKETED, (match, text: string) => removeListItems(match, text, commands))
     .replace(HASHTAG, (match, word: string) => (commands.has(hashtagWord(word)) ? '' : match));

@@ -2,6 +2,7 @@
 
 import { getDomain } from '#domain/formats/address/address.ts';
 import { fieldsNamed, textField } from '#domain/formats/mime/header.ts';
+import { CONFIRM_HEADER } from '#domain/mail/confirmation-code.ts';
 import { addConversationReference } from '#domain/mail/conversation-reference.ts';
 import { ENCRYPT_HEADER } from '#domain/mail/encrypt-header.ts';
 import { deleteFields } from '#domain/mail/headers/rewrite.ts';
@@ -15,8 +16,8 @@ import { type CopyContext, keepsCommands } from './copy-context.ts';
 export const withoutBcc = (version: MessageVersion, { isIncoming }: CopyContext): MessageVersion =>
   isIncoming ? version : withoutFields(version, 'Bcc', 'Resent-Bcc');
 
-export const withoutEncryptField = (version: MessageVersion, context: CopyContext): MessageVersion =>
-  keepsCommands(context) ? version : withoutFields(version, ENCRYPT_HEADER);
+export const withoutCommandFields = (version: MessageVersion, context: CopyContext): MessageVersion =>
+  keepsCommands(context) ? version : withoutFields(version, ENCRYPT_HEADER, CONFIRM_HEADER);
 
 export function withAutocrypt(version: MessageVersion, { copy, autocrypt }: CopyContext): MessageVersion {
   if (!autocrypt || copy.untouched) return version;

@@ -11,7 +11,7 @@ import {
   withConversationReference,
   withDelegateField,
   withoutBcc,
-  withoutEncryptField,
+  withoutCommandFields,
   withoutTlsOptOut,
   withRuleEdits,
 } from './copy-header.ts';
@@ -40,7 +40,7 @@ export async function rewriteVersion(
   const status = await chooseStatus(version, context);
   version = withoutBcc(version, context);
   version = withoutForgedStatus(version, status, context);
-  version = withoutEncryptField(version, context);
+  version = withoutCommandFields(version, context);
   version = withSubject(version, entityWithSignatures, status, context);
   version = withAutocrypt(version, context);
   version = await withStatusFields(version, status, context);
