@@ -9,6 +9,9 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 export const REMIND_AFTER_MS = 4 * HOUR_MS;
 export const EXPIRE_AFTER_MS = 3 * DAY_MS;
 
+/** The default rule asks about a message with more external addresses than this in To and Cc. */
+export const VISIBLE_RECIPIENTS_DEFAULT = 20;
+
 /** What the history of the sender's organisation says about an external recipient. */
 export interface CorrespondentFacts {
   /** A message has been delivered to the address, or a sender has confirmed it. */

@@ -53,6 +53,7 @@ export function openLookups(
       readDocuments,
       findDeliveries: deliveries.find,
       findBodyDeliveries: deliveries.findByBody,
+      findCorrespondents: deliveries.findCorrespondents,
       adminUrl: settings.alarms.pageUrl,
       awaitLogHead: (logHead) => awaitLogHead(gateway, logHead),
       lookUpTls: createTlsLookup(gateway),

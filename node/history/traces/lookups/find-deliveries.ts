@@ -87,6 +87,7 @@ export function serveDeliveries(
       noticeProgress: ({ traceId }) => sentMessages.noticeProgress(traceId),
       sentByTopic: sentMessages.byTopic,
       latestSent: sentMessages.latest,
+      correspondents: () => null,
       hasCorresponded: ({ organisation, address }) => hasCorrespondedWith(organisation, address),
       find: ({ ciphertext }) => findDeliveries(queryGateways, ciphertext),
       findByBody: ({ bodyDigest }) => findDeliveries(queryGateways, bodyDigest, 'bodyDigest'),

@@ -25,6 +25,7 @@ import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
 import type { SizeLimitQuery } from '#node/storage/queue/size-limits.ts';
+import type { Correspondents, CorrespondentsRequest } from '#node/storage/trace/deliveries.ts';
 import type { LatestQuery, TopicQuery } from '#node/storage/trace/sent-messages.ts';
 import type { FirstUseOffer, FoundKeys, ReceivedOpenPgpKey, SignerAnnouncement } from './discovered-keys.ts';
 import type { DecryptKeys, FactsRequest, FactsResponse } from './facts.ts';
@@ -153,6 +154,8 @@ export interface LookupRequests {
   }): DecryptKeys & { readonly isUnconfirmed: boolean };
   /** The organisations that have received this body unencrypted, as far as the traces can be searched. */
   bodyReceivers(request: { bodyDigest: string }): readonly string[];
+  /** What the organisation's history says about these recipients. Null while the index is unavailable; never rejects. */
+  correspondents(request: CorrespondentsRequest): Correspondents | null;
   /** Null unless the user has been removed or renamed. `newAddress` is null unless they have been renamed. */
   removedUser(request: { address: string }): { newAddress: string | null } | null;
   /** The current and former addresses of a renamed user. Empty for any other. */

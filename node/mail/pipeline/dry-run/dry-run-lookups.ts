@@ -22,7 +22,9 @@ export function createDryRunLookups(
     layout,
     keys,
     nowMs,
-  }: Pick<MailContext, 'models' | 'settings' | 'layout'> & Pick<LookupPorts, 'keys' | 'nowMs'>,
+    findCorrespondents,
+  }: Pick<MailContext, 'models' | 'settings' | 'layout'> &
+    Pick<LookupPorts, 'keys' | 'nowMs' | 'findCorrespondents'>,
   validator: LookupPorts['validator'],
   directory: LookupPorts['directory'],
   hasCorrespondedWith: CorrespondenceCheck,
@@ -47,6 +49,7 @@ export function createDryRunLookups(
     lookUpTls,
     lookUpSizeLimit: createSizeLimitLookup({ settings, layout }),
     findDeliveries: unsupported('decrypts nothing'),
+    findCorrespondents,
     findListenerOrganisation: createListenerOrganisationLookup(settings),
     nowMs,
   });

@@ -24,7 +24,7 @@ import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import { clockUncertainError, timeBounds } from '#node/platform/clock/clock-watch.ts';
 import type { Handlers, Request, Result } from '#node/platform/ipc/port.ts';
-import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
+import type { FindCorrespondents, FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import { createAlertRateLimiter } from './alert-quota.ts';
 import { listContentDrafts } from './content-drafts.ts';
 import {
@@ -46,6 +46,8 @@ export interface LookupPorts extends FactPorts, ConversationPorts {
   readonly findDeliveries: FindDeliveries;
   /** If absent, no redirected message is recognised. */
   readonly findBodyDeliveries?: FindDeliveries;
+  /** If absent, the index of correspondents is unavailable. */
+  readonly findCorrespondents?: FindCorrespondents | undefined;
   /** `alarms.pageUrl`. */
   readonly adminUrl?: string | undefined;
   /** Absent in a dry run. */
@@ -112,6 +114,7 @@ export function createLookupHandlers(ports: LookupPorts): Handlers<LookupRequest
       const { deliveries = [] } = (await ports.findBodyDeliveries?.(bodyDigest)) ?? {};
       return deliveries.flatMap(({ recipient }) => ports.models.users.findOrganisation(recipient) ?? []);
     },
+    correspondents: async (request) => (await ports.findCorrespondents?.(request)) ?? null,
     removedUser: async ({ address }) => {
       const newAddress = findCurrentAddress(ports.models, address);
       return newAddress || ports.models.users.getState(address).status === 'removed' ? { newAddress } : null;

@@ -87,6 +87,7 @@ function withShortTimeouts(lookUp: Call<LookupRequests>, dryRun: CallMain): Call
   const tlsResults = new Map<string, Promise<TlsLookupResult>>();
   const userResults = new Map<string, Promise<null>>();
   return withOverrides<MainPort>(dryRun, {
+    correspondents: (request) => lookUp('correspondents', request),
     keySources: (request) => lookUp('keySources', request),
     lookUpUsers: (request) =>
       memoised(userResults, request.addresses.join(), () =>
