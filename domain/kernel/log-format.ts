@@ -125,7 +125,8 @@ const FORMATS: readonly ReadonlySet<string>[] = [
   parseForms(
     'WebmailNotificationResent WebmailSenderTold:2 RoutineNoticesSet FirstNoticeAssigned AddInSet ' +
       'KeyGenerated:4 KeyMovedToHsm:2 KeyResidenceChosen:3 AcceptedKeyRisksSet EncryptToBothChosen ' +
-      'ResponsiblePersonsSet FirstRunAnswered:3 RuleBookDraftSaved:9 RuleBookPublished:9 PersonRenamed ',
+      'ResponsiblePersonsSet FirstRunAnswered:3 RuleBookDraftSaved:9 RuleBookPublished:9 PersonRenamed ' +
+      'QuestionAnswered NoticeTemplateSet:3 ',
   ),
 ];
 

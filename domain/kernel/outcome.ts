@@ -26,6 +26,8 @@ export const FAILURES = {
   'decryption-key-missing': permanent('7.5'),
   'no-rule-matches': permanent('7.1'),
   'mistyped-command': permanent('7.1'),
+  'confirmation-needed': permanent('7.1'),
+  'recipient-not-confirmed': permanent('7.1'),
   'sender-not-ours': permanent('7.1'),
   'virus-found': permanent('7.1'),
   spam: permanent('7.1'),

@@ -33,10 +33,12 @@ import {
 import { receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
 import { buildSenderNotice } from '#domain/partners/webmail/sender-notice.ts';
 import { passwordIssuedNotice, passwordRequestNotice } from '#domain/partners/webmail/sign-in-notices.ts';
+import { EXPIRE_AFTER_MS } from '#domain/policy/questions.ts';
 import { bodyNotice } from '../status/body-notice.ts';
 import { formatStatusReport } from '../status/status-report.ts';
 import { NO_PROTECTION, type Verdict } from '../structure/verdict.ts';
 import { reportText } from './dsn.ts';
+import { buildQuestionNotice } from './question-notice.ts';
 import { type ReportKind, translations } from './report-texts.ts';
 
 export interface SampleRequest {
@@ -164,6 +166,22 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
         sentAtMs: nowMs,
         atMs: nowMs,
         timeZone,
+      }),
+    recipientQuestion: () =>
+      buildQuestionNotice({
+        language,
+        subject,
+        isReminder: false,
+        expiresAt: formatZonedTime(nowMs + EXPIRE_AFTER_MS, language, timeZone),
+        questions: [
+          {
+            topic: 'address',
+            doubt: 'look-alike',
+            recipient: 'bob@partnre.example',
+            suggestion: RECIPIENT,
+            link: url,
+          },
+        ],
       }),
     decrypt: () => ({ subject: t('decrypt.subject'), text: t('decrypt.nothingFound') }),
     expiryWarning: () => ({

@@ -6,7 +6,7 @@ import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
-import { isForExternalUser, isSchema2Kind, type NoticeKind, type NoticeTexts } from './notice-template.ts';
+import { isForExternalUser, isOptionalKind, type NoticeKind, type NoticeTexts } from './notice-template.ts';
 import { noticeTexts } from './notice-texts.ts';
 
 export interface NoticeButton {
@@ -91,7 +91,7 @@ export function arrangeNotice(
   const essentials = listEssentials(content);
   const builtIn = [...toParagraphs(text), ...essentials];
   // The other kinds have placeholders of their own, so their content already includes the custom text.
-  if (!isSchema2Kind(kind)) return { subject, blocks: builtIn };
+  if (!isOptionalKind(kind)) return { subject, blocks: builtIn };
   if (notice.isForInternalUser) return { subject, blocks: builtIn };
   const custom = content.ignoresCustomText ? undefined : letterhead.texts?.[kind];
   const fill = (template: string): string =>

@@ -32,7 +32,7 @@ const SCHEMA_1_KINDS = {
 const TO_USER = ['details', 'title', 'company'] as const;
 const TO_EXTERNAL = [...TO_USER, 'sender', 'recipient'] as const;
 
-/** Stored only if they have a custom text, and then with schema 2. After a release, another kind needs another schema. */
+/** Stored only if they have a custom text, and then with schema 2. */
 const SCHEMA_2_KINDS = {
   newMessage: TO_EXTERNAL,
   webmailInvitation: TO_EXTERNAL,
@@ -58,13 +58,18 @@ const SCHEMA_2_KINDS = {
   adminReport: TO_USER,
 } as const;
 
-export const NOTICE_PLACEHOLDERS = { ...SCHEMA_1_KINDS, ...SCHEMA_2_KINDS } as const;
+/** Likewise, with schema 3. After a release, another kind needs another schema. */
+const SCHEMA_3_KINDS = { recipientQuestion: TO_USER } as const;
 
-type Schema2Kind = keyof typeof SCHEMA_2_KINDS;
+const OPTIONAL_KINDS = { ...SCHEMA_2_KINDS, ...SCHEMA_3_KINDS } as const;
+
+export const NOTICE_PLACEHOLDERS = { ...SCHEMA_1_KINDS, ...OPTIONAL_KINDS } as const;
+
+type OptionalKind = keyof typeof OPTIONAL_KINDS;
 export type NoticeKind = keyof typeof NOTICE_PLACEHOLDERS;
 export const NOTICE_KINDS = Object.keys(NOTICE_PLACEHOLDERS) as readonly NoticeKind[];
 
-export const isSchema2Kind = (kind: string): kind is Schema2Kind => Object.hasOwn(SCHEMA_2_KINDS, kind);
+export const isOptionalKind = (kind: string): kind is OptionalKind => Object.hasOwn(OPTIONAL_KINDS, kind);
 
 /** Such a notice has a salutation and a closing. */
 export const isForExternalUser = (kind: NoticeKind): boolean => NOTICE_PLACEHOLDERS[kind] === TO_EXTERNAL;
@@ -74,9 +79,9 @@ const noticeSchema = z.strictObject({
   subject: subjectSchema.default(''),
   text: customTextSchema.default(''),
 });
-const schema2KindsShape = Object.fromEntries(
-  Object.keys(SCHEMA_2_KINDS).map((kind) => [kind, noticeSchema.optional()]),
-) as Record<Schema2Kind, z.ZodOptional<typeof noticeSchema>>;
+const optionalKindsShape = Object.fromEntries(
+  Object.keys(OPTIONAL_KINDS).map((kind) => [kind, noticeSchema.optional()]),
+) as Record<OptionalKind, z.ZodOptional<typeof noticeSchema>>;
 const allKindsSchema = z.strictObject({
   acknowledge: noticeSchema.prefault({}),
   alert: noticeSchema.prefault({}),
@@ -85,13 +90,13 @@ const allKindsSchema = z.strictObject({
   delayed: noticeSchema.prefault({}),
   relayed: noticeSchema.prefault({}),
   body: noticeSchema.prefault({}),
-  ...schema2KindsShape,
+  ...optionalKindsShape,
 } satisfies Record<NoticeKind, unknown>);
 const textsSchema = allKindsSchema.overwrite(
   (texts) =>
     Object.fromEntries(
       Object.entries(texts).filter(
-        ([kind, custom]) => !isSchema2Kind(kind) || custom?.subject || custom?.text,
+        ([kind, custom]) => !isOptionalKind(kind) || custom?.subject || custom?.text,
       ),
     ) as typeof texts,
 );
@@ -173,12 +178,13 @@ export const noticeTemplateDecider: Decider<
   'malformed' | 'unknown'
 > = {
   initialState: null,
-  schemas: { NoticeTemplateSet: 2, NoticeTemplateRemoved: 1 },
-  minSchemaVersion: (event) =>
-    event.type === 'NoticeTemplateSet' &&
-    Object.values(event.template).flatMap(Object.keys).some(isSchema2Kind)
-      ? 2
-      : 1,
+  schemas: { NoticeTemplateSet: 3, NoticeTemplateRemoved: 1 },
+  minSchemaVersion(event) {
+    const kinds =
+      event.type === 'NoticeTemplateSet' ? Object.values(event.template).flatMap(Object.keys) : [];
+    if (kinds.some((kind) => Object.hasOwn(SCHEMA_3_KINDS, kind))) return 3;
+    return kinds.some(isOptionalKind) ? 2 : 1;
+  },
 
   decide(command, current) {
     if (command.type === 'RemoveNoticeTemplate') {

@@ -64,6 +64,7 @@ const HIGH_VOLUME_KINDS = [
   'webmail-letter',
   'webmail-news',
   'first-notice',
+  'sender-answers',
   'pdf-address',
   'pdf-replies',
   'pdf-session',

@@ -8,6 +8,7 @@ import { type ModelsFeed, subscribeReadModels } from '#node/storage/ledger/model
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { createForkingLedger } from './forking-ledger.ts';
 import { actionMergeRule } from './merge-actions.ts';
+import { answerMergeRule } from './merge-answers.ts';
 import { codeMergeRule } from './merge-codes.ts';
 import { domainKeyMergeRule } from './merge-domain-keys.ts';
 import { keyMergeRule } from './merge-keys.ts';
@@ -36,6 +37,7 @@ export async function followLog(
     domainKeyMergeRule,
     codeMergeRule,
     actionMergeRule,
+    answerMergeRule,
     uploadLinkMergeRule,
     phoneNumberMergeRule(ports),
     webmailMergeRule(ports),

@@ -10,12 +10,11 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { subjectTopic } from '#domain/partners/webmail/outlook-recall.ts';
 import type { RecallLinks } from '#domain/partners/webmail/recall-notices.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { errorCode } from '#node/storage/ledger/execute.ts';
+import { createPageLink, openPageToken, shortenSubject } from './page-token.ts';
 
 const LISTED_MAX = 5; // With more, some mail clients would truncate the Message-ID.
 const MAILBOX_CHARS = 12;
 const MAC_CHARS = 22;
-const SUBJECT_CHARS_MAX = 60;
 /** take-back.<spool id>.<all, or number-mailbox_…>.<MAC> */
 const REFERENCE = /take-back\.([a-z0-9-]+\.\d+\.[0-9A-Z]{26})\.(all|(?:\d+-[0-9a-f]{12}_?)+)\.([\w-]{22})/;
 
@@ -53,12 +52,8 @@ export async function createRecallOffer(
   const list = entries && entries.length <= LISTED_MAX ? entries.join('_') : 'all';
   const reference = `take-back.${spoolId}.${list}.${await computeMac(keys, spoolId, list, to)}`;
   if (webmailUrl === null) return { reference, links: null };
-  const shortSubject =
-    subject.length > SUBJECT_CHARS_MAX ? `${subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed()}…` : subject;
-  const data = Buffer.from(JSON.stringify([spoolId, to, shortSubject]));
-  const token = await keys.sealToken({ purpose: 'recall-page', data });
   const mailto = (command: string): string => `mailto:${gateway}?subject=${command}%20${reference}`;
-  const page = `${webmailUrl.replace(/\/+$/, '')}/recall/${token}`;
+  const page = await createPageLink(keys, webmailUrl, 'recall', [spoolId, to, shortenSubject(subject)]);
   return { reference, links: { page, recall: mailto('Recall'), withdraw: mailto('Withdraw') } };
 }
 
@@ -67,14 +62,10 @@ export async function openRecallToken(
   keys: Pick<KeysPort, 'openToken'>,
   token: string,
 ): Promise<{ readonly spoolId: string; readonly holder: string; readonly subject: string } | null> {
-  try {
-    const text = Buffer.from(await keys.openToken({ purpose: 'recall-page', token })).toString('utf8');
-    const [spoolId, holder, subject] = z.tuple([z.string(), z.string(), z.string()]).parse(JSON.parse(text));
-    return { spoolId, holder, subject };
-  } catch (error) {
-    if (errorCode(error) === 'malformed') return null;
-    throw error;
-  }
+  const content = await openPageToken(keys, 'recall', token, z.tuple([z.string(), z.string(), z.string()]));
+  if (content === null) return null;
+  const [spoolId, holder, subject] = content;
+  return { spoolId, holder, subject };
 }
 
 export const hasReference = (text: string): boolean => REFERENCE.test(text);

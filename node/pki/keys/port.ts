@@ -299,6 +299,7 @@ export const TOKEN_PURPOSES = [
   'pdf-invitation',
   'pdf-session',
   'recall-page',
+  'confirm-page',
   'sign-in-secret',
   'sign-in-ticket',
   'server-password',

@@ -240,13 +240,14 @@ describe('a custom text', () => {
   });
 
   it('is stored in the released schema unless it is for a newer kind', () => {
-    const getSchema = (newMessage: object): number => {
-      const template = noticeTemplateSchema.parse({ en: { alert: { subject: 'Alert' }, newMessage } });
+    const getSchema = (text: object, kind = 'newMessage'): number => {
+      const template = noticeTemplateSchema.parse({ en: { alert: { subject: 'Alert' }, [kind]: text } });
       return encodeEvent(noticeTemplateDecider, { type: 'NoticeTemplateSet', domain: '*', template, at: 0 })
         .schema;
     };
     assert.equal(getSchema({ subject: '', text: '' }), 1);
     assert.equal(getSchema(custom), 2);
+    assert.equal(getSchema(custom, 'recipientQuestion'), 3);
   });
 });
 

@@ -15,7 +15,7 @@ const NO_STATE = {
     HeldMailPreviewed AuthorityKeyLent FailoverDrillFinished DirectoryCertificatesWritten WebmailAccountDiscarded TracesSearched`,
   'it concerns a message, and messages are not in the log': `QueuedMailRetried QueuedMailStopped QueuedMailDeleted QueuedMailReturned
     DomainQueueActed HeldMailReleased HeldMailReturned HeldMailDropped PdfReplySent WebmailLetterRecalled WebmailRecallAnswered
-    WebmailAccessWithdrawn WebmailExpirySet WebmailAccessChangeConfirmed WebmailNotificationResent`,
+    WebmailAccessWithdrawn WebmailExpirySet WebmailAccessChangeConfirmed WebmailNotificationResent QuestionAnswered`,
   'it only prevents a repeated notification': `EndingsTold OwnersTold HeldDigestSent MonthlyReportSent PdfNoticeAsked PdfNoticeSent PdfPartnerReminded
     WebmailPartnerReminded WebmailPartnerTold WebmailSenderTold WebmailChangeTold FirstNoticeAssigned`,
   'it concerns a session or request that expires': `OperatorSignedIn OperatorSessionUsed OperatorConfirmed OperatorSessionEnded OperatorAppCodeUsed
