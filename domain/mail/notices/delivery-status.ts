@@ -22,5 +22,5 @@ export function summarizeStatuses(statuses: readonly DeliveryStatus[]): Delivery
 }
 
 /** Why a message is waiting. Only our own users are told. */
-export const WAIT_CAUSES = ['administrator', 'invitation', 'ownAccount', 'nextServer'] as const;
+export const WAIT_CAUSES = ['administrator', 'invitation', 'sender', 'ownAccount', 'nextServer'] as const;
 export type WaitCause = (typeof WAIT_CAUSES)[number];

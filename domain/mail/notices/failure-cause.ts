@@ -9,6 +9,8 @@ export const FAILURE_CAUSES = [
   'expired',
   'virus',
   'notScanned',
+  'unconfirmed',
+  'discarded',
   'notAccepted',
 ] as const;
 export type FailureCause = (typeof FAILURE_CAUSES)[number];
@@ -30,6 +32,8 @@ const CAUSE_BY_STATUS: Readonly<Record<string, FailureCause>> = {
 };
 
 const CAUSE_BY_FAILURE: Readonly<Partial<Record<FailureName, FailureCause>>> = {
+  'confirmation-needed': 'unconfirmed',
+  'recipient-not-confirmed': 'unconfirmed',
   'virus-found': 'virus',
   'not-scanned-encrypted': 'notScanned',
   'not-scanned-unsupported': 'notScanned',

@@ -32,8 +32,11 @@ export function findFailure(recipient: RecipientTrace): RecipientFailure | null 
       isByOperator: !AUTOMATIC_ACTORS.includes(attempt.by),
     };
   const deletion = actions.find(({ act }) => act === 'dropped');
+  const isDiscarded = recipient.reasonCodes?.some(
+    (step) => typeof step !== 'string' && step.code === 'step.question.discarded',
+  );
   return {
-    cause: causeOfFailure(why),
+    cause: isDiscarded ? 'discarded' : causeOfFailure(why),
     atMs: deletion?.atMs ?? recipient.atMs,
     isBounced: end === 'back-to-sender',
     isByOperator: deletion !== undefined || why === 'returned-by-hand',
@@ -62,5 +65,7 @@ export function findWaitCause(recipient: RecipientTrace): WaitCause | undefined 
   if (status === 'deferred')
     return listDecisiveAttempts(recipient).at(-1)?.isAccountFault ? 'ownAccount' : 'nextServer';
   if (status !== 'quarantined' && status !== 'on-hold') return undefined;
-  return parseQuarantineReason(why) === 'invitation-pending' ? 'invitation' : 'administrator';
+  const cause = parseQuarantineReason(why);
+  if (cause === 'awaits-sender') return 'sender';
+  return cause === 'invitation-pending' ? 'invitation' : 'administrator';
 }

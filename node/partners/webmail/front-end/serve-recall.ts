@@ -7,14 +7,11 @@ import { sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { recallPage, recallProblemPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import {
+  PAGE_TOKEN,
   RECALL_PAGE,
-  RECALL_TOKEN,
   type RecallPageParams,
 } from '#node/partners/webmail/protocol/recall-page.ts';
 import { getSharedSettings, type Site } from './site.ts';
-
-/** The paths that the language form may return to. */
-export const RECALL_PATH = /^recall\/[\w-]{40,1500}$/;
 
 type Route = { Params: { '*': string }; Querystring: { page?: string } };
 
@@ -32,7 +29,7 @@ async function respond(
 ): Promise<FastifyReply> {
   const token = request.params['*'];
   const page = parsePageNumber(request.query.page);
-  if (!RECALL_TOKEN.test(token)) {
+  if (!PAGE_TOKEN.test(token)) {
     const pageContext = await site.buildPageContext(request, null);
     return sendPage(reply, 404, recallProblemPage(pageContext, 'invalid', null));
   }

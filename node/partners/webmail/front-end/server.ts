@@ -18,11 +18,12 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { withHostCertificates } from './domain-hosts.ts';
 import type { FrontEndConfig, FrontEndParent } from './front-end-calls.ts';
 import { serveAddIn } from './serve-add-in.ts';
+import { serveAnswer } from './serve-answer.ts';
 import { serveCode } from './serve-code.ts';
 import { serveForgot } from './serve-forgot.ts';
 import { serveLinks } from './serve-link.ts';
 import { servePdfLinks } from './serve-pdf-link.ts';
-import { RECALL_PATH, serveRecall } from './serve-recall.ts';
+import { serveRecall } from './serve-recall.ts';
 import { NEXT_PATH, serveAnonymous, serveSignIn, showSignIn } from './serve-sign-in.ts';
 import { proxyRequest } from './session-proxy.ts';
 import { createSite, type Site } from './site.ts';
@@ -33,6 +34,7 @@ const FORM_BYTES_MAX = 64 * 1024;
 const ASSET_MAX_AGE_SECONDS = 3600;
 /** The page that asks for a PDF's password. */
 const PDF_SIGN_IN_PATH = /^pdf\/[0-9a-f]{32}\/[A-Za-z0-9._-]{1,250}$/;
+const SENDER_PAGE_PATH = /^(?:recall|confirm)\/[\w-]{40,2500}$/;
 const ACCOUNT_PATH = /^(?:password|account(?:\/[a-z-]{1,20})?|second|forgot|code|[mp]\/[A-Za-z0-9]{20})$/;
 
 export async function startFrontEnd(
@@ -85,6 +87,7 @@ function serveForms(forms: FastifyInstance, site: Site): void {
   });
   serveSignIn(forms, site);
   serveRecall(forms, site);
+  serveAnswer(forms, site);
   serveLinks(forms, site);
   servePdfLinks(forms, site);
   serveCode(forms, site);
@@ -112,8 +115,8 @@ function serveLanguageForm(forms: FastifyInstance, site: Site): void {
     site.visitors.setLanguage(reply, language);
     const session = await site.getSession(request);
     if (session) await site.parent.setLanguage({ id: session.id, language });
-    const isOwnPath = [NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH, RECALL_PATH, VISITOR_PATH].some((pattern) =>
-      pattern.test(returnPath),
+    const isOwnPath = [NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH, SENDER_PAGE_PATH, VISITOR_PATH].some(
+      (pattern) => pattern.test(returnPath),
     );
     return reply.redirect(`./${isOwnPath ? returnPath : ''}`, 303);
   });

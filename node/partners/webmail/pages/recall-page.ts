@@ -10,6 +10,7 @@ import { Html, html } from '#node/partners/page-kit/html.ts';
 import type { RecallRow, RecallView } from '#node/partners/webmail/protocol/recall-page.ts';
 import type { Removal } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
+import { problemPage } from './problem-page.ts';
 
 const EXPIRY_DAYS = [1, 3, 7, 14, 30, 60];
 const DEFAULT_DAYS = 7;
@@ -121,10 +122,7 @@ export function recallProblemPage(
   retryPath: string | null,
 ): string {
   const t = webmailTexts(pageContext.language);
-  const retry =
-    retryPath &&
-    html`<p><a class="button" href="${pageContext.root}${retryPath}">${t('recall.reload')}</a></p>`;
-  return page(pageContext, t('recall.title'), html`${alertBox(t(`recall.problems.${problem}`))}${retry}`);
+  return problemPage(pageContext, t('recall.title'), t(`recall.problems.${problem}`), retryPath);
 }
 
 export function removedPage(pageContext: PageContext, removal: Removal): string {

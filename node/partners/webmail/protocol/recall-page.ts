@@ -5,10 +5,11 @@ import { deliveryStatusSchema, WAIT_CAUSES } from '#domain/mail/notices/delivery
 import type { GatewayRequest } from './gateway-request.ts';
 
 export const ROWS_PER_PAGE = 40;
-export const RECALL_TOKEN = /^[\w-]{40,1500}$/;
+/** Also for the answer page, whose token holds three addresses. */
+export const PAGE_TOKEN = /^[\w-]{40,2500}$/;
 
 const paramsSchema = z.object({
-  token: z.string().regex(RECALL_TOKEN),
+  token: z.string().regex(PAGE_TOKEN),
   page: z.number().int().nonnegative(),
   change: z
     .union([

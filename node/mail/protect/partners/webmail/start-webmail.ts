@@ -37,6 +37,7 @@ import { pdfMailboxHandlers } from './pdf-mailboxes.ts';
 import { webmailServersJob } from './publish-webmail.ts';
 import { addInHandlers, buildAddInSettings } from './serve-add-in.ts';
 import { addressCodeHandlers } from './serve-address-codes.ts';
+import { answerPageHandler } from './serve-answer-page.ts';
 import { codeHandlers } from './serve-codes.ts';
 import { recallPageHandler } from './serve-recall-page.ts';
 import { defineHandler, type RequestHandler, serveRequests } from './serve-requests.ts';
@@ -67,6 +68,7 @@ export async function startWebmail(ports: Ports, addIn: AddInBackend): Promise<R
   const stopImport = startSubmissionImport({ ...ports, spool, replicator, handleNotification });
   const stopServing = serveRequests(ports, [
     recallPageHandler(ports),
+    answerPageHandler(ports),
     ...sentStatusHandlers(ports),
     ...codeHandlers(ports).map((handler) => afterCatchingUp(ports, handler)),
     ...addressCodeHandlers(ports),
