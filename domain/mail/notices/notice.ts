@@ -18,9 +18,9 @@ import {
   textField,
 } from '#domain/formats/mime/header.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
+import { gatewayName } from '#domain/partners/notices/layout-texts.ts';
 import { buildNoticeBody } from '#domain/partners/notices/notice-body.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
-import { gatewayName } from '#domain/partners/notices/notice-texts.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { referenceFields } from './dsn.ts';
 

@@ -7,6 +7,7 @@ import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts'
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { layoutTexts } from './layout-texts.ts';
 import {
   arrangeNotice,
   type Letterhead,
@@ -15,7 +16,6 @@ import {
   type NoticeButton,
 } from './notice-content.ts';
 import { footerLines, renderNoticeHtml } from './notice-html.ts';
-import { noticeTexts } from './notice-texts.ts';
 
 const NO_FIELDS = new Uint8Array(0);
 
@@ -50,7 +50,7 @@ export function renderNotice(
 }
 
 const linkText = ({ label, url }: NoticeButton, language: Language, separator: string): string =>
-  `${label.endsWith('?') ? label : noticeTexts(language)('layout.linkLabel', { label })}${separator}${url}`;
+  `${label.endsWith('?') ? label : layoutTexts(language)('linkLabel', { label })}${separator}${url}`;
 
 function blockText(block: NoticeBlock, language: Language): string {
   if (block.type === 'buttons')

@@ -6,8 +6,8 @@ import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
+import { layoutTexts } from './layout-texts.ts';
 import { isForExternalUser, isOptionalKind, type NoticeKind, type NoticeTexts } from './notice-template.ts';
-import { noticeTexts } from './notice-texts.ts';
 
 export interface NoticeButton {
   readonly label: string;
@@ -138,11 +138,11 @@ const toParagraphs = (text: string): NoticeBlock[] =>
 const FULL_NAME = /^\p{Lu}[\p{L}\p{M}.'’-]*(?: [\p{L}\p{M}.'’-]+){1,4}$/u;
 
 function formatSalutation({ language, toName = '' }: Notice): string {
-  const t = noticeTexts(language);
-  return FULL_NAME.test(toName) ? t('layout.salutationByName', { name: toName }) : t('layout.salutation');
+  const t = layoutTexts(language);
+  return FULL_NAME.test(toName) ? t('salutationByName', { name: toName }) : t('salutation');
 }
 
 function formatClosing({ language, fromName }: Notice, { company }: Letterhead): string {
   const names = new Set([fromName ?? company, company]);
-  return [noticeTexts(language)('layout.closing'), ...names].join('\n');
+  return [layoutTexts(language)('closing'), ...names].join('\n');
 }

@@ -7,8 +7,8 @@
 import { contrastColour } from '#domain/kernel/colour.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
+import { layoutTexts } from './layout-texts.ts';
 import type { Letterhead, NoticeBlock, NoticeButton } from './notice-content.ts';
-import { noticeTexts } from './notice-texts.ts';
 
 const FONT = "font-family:-apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif";
 const WRAP = 'overflow-wrap:anywhere;word-break:break-word';
@@ -74,7 +74,7 @@ function headingHtml({ letterhead: { company, colour }, logoUrl }: Page): string
 function blockHtml(block: NoticeBlock, { language, letterhead }: Page): string {
   if (block.type === 'buttons') {
     const hosts = new Set(block.buttons.flatMap(({ url }) => /^https?:\/\/([^/?#]+)/i.exec(url)?.[1] ?? []));
-    const hint = noticeTexts(language)('layout.linkTarget', { host: [...hosts].join(', ') });
+    const hint = layoutTexts(language)('linkTarget', { host: [...hosts].join(', ') });
     return [
       ...block.buttons.map((button, index) => buttonHtml(button, index === 0 ? letterhead.colour : null)),
       hosts.size === 0 ? '' : `<p class="muted" style="margin:0 0 16px;${MUTED}">${escapeHtml(hint)}</p>`,

@@ -2,7 +2,7 @@
 
 import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { noticeTexts } from './notice-texts.ts';
+import { layoutTexts } from './layout-texts.ts';
 
 export interface NamedMessage {
   /** Empty if the message has none, or if it is hidden or not known. */
@@ -18,7 +18,7 @@ export function formatNoticeSubject(
   title: string,
   { subject, recipients, sentAt: time }: NamedMessage,
 ): string {
-  const t = noticeTexts(language);
+  const t = layoutTexts(language);
   if (subject !== '') return t('subjectLine', { title, subject });
   const [first, ...others] = recipients;
   if (first === undefined) return title;

@@ -4,9 +4,9 @@ import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 import { telUrl } from '../notices/contact-details.ts';
+import { layoutTexts } from '../notices/layout-texts.ts';
 import type { Letterhead } from '../notices/notice-content.ts';
 import type { NoticeTemplate } from '../notices/notice-template.ts';
-import { noticeTexts } from '../notices/notice-texts.ts';
 import { standardTemplate } from './standard-texts.ts';
 import { findFooter, type TemplateRecord } from './template-record.ts';
 
@@ -20,7 +20,7 @@ export function buildLetterhead(
   language: Language,
 ): Letterhead {
   const company = sanitizeLine(record.company) || domain;
-  const t = noticeTexts(language);
+  const t = layoutTexts(language);
   const { address = '', phone = '', email = '', legalUrl = '', privacyUrl = '' } = record.contact ?? {};
   return {
     company,
@@ -28,12 +28,12 @@ export function buildLetterhead(
     logo: record.logo,
     contact: [
       { text: address },
-      { text: phone && t('layout.phone', { phone }), url: telUrl(phone) },
+      { text: phone && t('phone', { phone }), url: telUrl(phone) },
       { text: email, url: `mailto:${email}` },
     ].filter(({ text }) => text !== ''),
     links: [
-      { label: t('layout.legalNotice'), url: legalUrl },
-      { label: t('layout.privacy'), url: privacyUrl },
+      { label: t('legalNotice'), url: legalUrl },
+      { label: t('privacy'), url: privacyUrl },
     ].filter(({ url }) => url !== ''),
     footer: fillPlaceholders(findFooter(record, language), { ...OMITTED, company }),
     mailText: record.texts[language].mailText,

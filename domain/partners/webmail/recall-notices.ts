@@ -3,6 +3,7 @@
 import { sanitizeLine } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { formatDay, formatZonedTime } from '#domain/partners/notices/date-format.ts';
+import { layoutTexts } from '../notices/layout-texts.ts';
 import type { NoticeButton, NoticeContent } from '../notices/notice-content.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 import type { AccessResult, OnlinePart, SenderNotification } from './message-status.ts';
@@ -78,7 +79,7 @@ export function receiptNotice(
   const name =
     subject || (recipient && t('receipt.unnamedMessage', { recipient: sanitizeLine(recipient), time }));
   return {
-    subject: name === '' ? title : t('subjectLine', { title, subject: name }),
+    subject: name === '' ? title : layoutTexts(language)('subjectLine', { title, subject: name }),
     text: paragraphs.join('\n\n'),
     ...(links && { buttons: recallButtons(language, links, kind === 'unread' ? 'recall' : 'withdraw') }),
   };

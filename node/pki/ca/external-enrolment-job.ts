@@ -22,7 +22,6 @@ import {
   prefetchDirectoryData,
   shouldContinueOrder,
 } from './external-orders.ts';
-import { revokeDueCertificates } from './external-revocation.ts';
 
 const POLL_MS = 10_000; // Short, because a new user's first message may be waiting.
 const ORDERS_MAX = 50; // Per round, so that a large roll-out does not delay the users whose mail is waiting.
@@ -43,8 +42,15 @@ export function startExternalEnrolment(options: ExternalCertificatesOptions): ()
   const job = { intervalMs: POLL_MS, detached: true };
   return startJobs(options.log, [
     { name: 'external-enrolment', ...job, run: (signal) => enrolDueUsers(options, signal) },
-    { name: 'external-revocation', ...job, run: (signal) => revokeDueCertificates(options, signal) },
+    { name: 'external-revocation', ...job, run: (signal) => revokeIfOrdered(options, signal) },
   ]).stop;
+}
+
+/** Without a certificate from an external CA, the connectors are never loaded. */
+async function revokeIfOrdered(options: ExternalCertificatesOptions, signal: AbortSignal): Promise<void> {
+  if (options.ports.models.externalIssuing.listOrderedCertificates().length === 0) return;
+  const { revokeDueCertificates } = await import('./external-revocation.ts');
+  await revokeDueCertificates(options, signal);
 }
 
 /** One round. Pending requests come first, because their outcome shows whether the issuer is reachable. */

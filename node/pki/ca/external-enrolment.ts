@@ -42,8 +42,12 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { findUpdatedSmimeKeys } from './certified-keys.ts';
-import { type EnrolmentPorts, type IssuerResponse, toShortLine } from './connectors/connector.ts';
-import { CONNECTORS } from './connectors/connectors.ts';
+import {
+  type Connector,
+  type EnrolmentPorts,
+  type IssuerResponse,
+  toShortLine,
+} from './connectors/connector.ts';
 import { findNameForCertificate, isAtLimit, type OrderDeps } from './external-orders.ts';
 import { readIssued, recordIssued } from './issued-certificate.ts';
 import { createUserCsr } from './user-csr.ts';
@@ -140,7 +144,8 @@ async function sendRequest(
   pending: PendingRequest,
 ): Promise<IssuerResponse> {
   const { request, renews, resume } = pending;
-  const enrolment = CONNECTORS[issuer.protocol].enrol(ports, issuer, {
+  const connector = await loadConnector(issuer);
+  const enrolment = connector.enrol(ports, issuer, {
     address,
     person: findNameForCertificate(ports, address),
     requestedAtMs: pending.since,
@@ -297,7 +302,7 @@ async function createCsr(
   meta: CommandMeta,
 ) {
   const { address, name } = subject;
-  const connector = CONNECTORS[issuer.protocol];
+  const connector = await loadConnector(issuer);
   const renewed = await findRenewableCertificate(ports, lastIssued, address);
   const algorithm = (await connector.requiredKey?.(ports, issuer)) ?? undefined;
   const { requiresRsa } = connector;
@@ -337,4 +342,10 @@ export async function activateCertificate(
   if (!smime) return;
   const command = { type: 'ProvisionSmime', smime, at: meta.atMs } as const;
   await execute(ports.ledger, userDecider, userStream(address), command, metaForStep(meta, 'use'));
+}
+
+/** Most gateways have no external CA, so `protect` starts without the connectors. */
+async function loadConnector({ protocol }: ExternalIssuer): Promise<Connector> {
+  const { CONNECTORS } = await import('./connectors/connectors.ts');
+  return CONNECTORS[protocol];
 }

@@ -13,7 +13,7 @@ import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import { getAddressLanguage } from '#node/mail/notices/address-language.ts';
 import { openEvidence } from '#node/mail/pipeline/content/sealed-evidence.ts';
-import { issueProof, type ProofPorts } from '#node/pki/delivery-proofs/issue-proof.ts';
+import type { ProofPorts } from '#node/pki/delivery-proofs/issue-proof.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
@@ -25,7 +25,7 @@ import {
 import { extractSpoolId, parseSpoolIdTime, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { completeStatements, type PendingProof } from './complete-statements.ts';
-import { type MailPorts, mailProofs, type SignedProof } from './mail-proofs.ts';
+import type { MailPorts, SignedProof } from './mail-proofs.ts';
 
 const POLL_MS = 1000;
 /** How long a proof waits for the message's other recipients, so that they share an email. */
@@ -190,6 +190,9 @@ async function issueBatch(ports: Ports, batch: readonly RequestedProof[]): Promi
   const addresses = listAddressees(models, evidence);
   if (addresses.length === 0) throw new Error("the sender's mail domain has just been removed");
   const language = getAddressLanguage(models, addresses[0]!);
+  // Few messages ask for a proof, so `protect` starts without this code and its texts.
+  const { issueProof } = await import('#node/pki/delivery-proofs/issue-proof.ts');
+  const { mailProofs } = await import('./mail-proofs.ts');
   const proofs: SignedProof[] = [];
   for (const { statement, timeStamp, requestedAtMs } of batch) {
     const proof = await issueProof(ports, { statement, language, wantsTimeStamp: timeStamp !== undefined });
