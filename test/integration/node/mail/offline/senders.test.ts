@@ -9,10 +9,12 @@ import { after, before, describe, it } from 'node:test';
 import { uploadLinkDecider, uploadLinkStream } from '#domain/partners/contact/upload-link.ts';
 import { DEFAULT_PDF_POLICY, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { phoneNumberStream, phoneRecordDecider } from '#domain/partners/sms/phone-record.ts';
+import type { Answer } from '#domain/policy/questions.ts';
 import { issueUploadLinks } from '#node/mail/protect/partners/contact/upload-links.ts';
 import { createPdfPasswordHandler } from '#node/mail/protect/partners/pdf/pdf-passwords.ts';
 import { voidUndisclosedPasswords } from '#node/mail/protect/partners/pdf/undisclosed-passwords.ts';
 import { storeNumber } from '#node/mail/protect/partners/sms/store-number.ts';
+import { readAnswers, recordAnswer } from '#node/mail/questions/answers.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
@@ -272,5 +274,25 @@ describe('the notice about a PDF', () => {
     const second = await sendPdf('voter', 'shared@partner.example', { state });
     assert.equal(second.isNew, false);
     assert.notEqual(second.issuedAtMs, undefined);
+  });
+});
+
+describe('an answer about a recipient', () => {
+  const answer = (side: Side, spoolId: string, question: string, value: Answer) =>
+    recordAnswer(pair[side], { spoolId, question, answer: value, author: SENDER });
+
+  it('counts at once offline, and is merged unless the log has another', async () => {
+    const spoolId = `standby.1.M${++serial}`;
+    await pair.cut();
+    await answer('voter', spoolId, 'both', 'discard');
+    assert.equal(await answer('standby', spoolId, 'both', 'send'), 'send');
+    assert.equal(await answer('standby', spoolId, 'offline', 'discard'), 'discard');
+    assert.equal(await answer('standby', spoolId, 'offline', 'send'), 'discard');
+    await heal();
+    for (const side of ['voter', 'standby'] as const)
+      assert.deepEqual(Object.fromEntries(await readAnswers(pair[side].ledger, spoolId)), {
+        both: 'discard',
+        offline: 'discard',
+      });
   });
 });
