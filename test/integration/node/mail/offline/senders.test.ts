@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { senderAnswersStream } from '#domain/mail/quarantine/sender-answers.ts';
 import { uploadLinkDecider, uploadLinkStream } from '#domain/partners/contact/upload-link.ts';
 import { DEFAULT_PDF_POLICY, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { phoneNumberStream, phoneRecordDecider } from '#domain/partners/sms/phone-record.ts';
@@ -294,5 +295,18 @@ describe('an answer about a recipient', () => {
         both: 'discard',
         offline: 'discard',
       });
+  });
+
+  it('loses its author in an erasure, whether it was in the log or made offline', async () => {
+    const spoolId = `standby.1.M${++serial}`;
+    const author = 'leaver@example.org';
+    await pair.cut();
+    for (const side of ['voter', 'standby'] as const)
+      await recordAnswer(pair[side], { spoolId, question: side, answer: 'send', author });
+    await sides.erase(author);
+    await heal();
+    const events = await pair.voter.ledger.readStream(senderAnswersStream(spoolId));
+    assert.equal(events.length, 2);
+    for (const { actor } of events) assert.doesNotMatch(actor, /leaver/);
   });
 });
