@@ -111,6 +111,8 @@ export interface ParticipantFacts extends ProtectionCommandFacts {
   readonly conversationMarks?: ConversationFlags;
   /** The subject contains one that the gateway was required to hide. */
   readonly repeatsHiddenSubject?: true | undefined;
+  /** The addresses in To and Cc that are outside the sender's organisation. */
+  readonly visibleExternal?: readonly string[];
   /** The names of the subject commands that set or reset a recipient's password. */
   readonly passwordCommands?: readonly string[];
   readonly recipients: readonly Recipient[];
@@ -240,6 +242,7 @@ function buildMailFacts(
     senderPerson: participants.senderUser,
     subject: properties.subject,
     sizeBytes: properties.sizeBytes,
+    ...(participants.visibleExternal && { visibleExternalCount: participants.visibleExternal.length }),
     attachments: protection.isOpaque ? [...properties.attachments, opaqueAttachment] : properties.attachments,
     ...(properties.filesBytes > 0 && { filesBytes: properties.filesBytes }),
     priority: properties.priority,

@@ -14,6 +14,7 @@ import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts'
 import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { Floor } from '#domain/policy/planning/floor.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { QuestionWait } from '#domain/policy/questions.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { ExternalSender } from './author.ts';
 import type { AutomaticMessage } from './automatic-message.ts';
@@ -73,6 +74,8 @@ export interface DecryptedMail extends ClassifiedMail {
 }
 
 export interface PlannedMail extends DecryptedMail {
+  /** Identifies the visible external recipients, if the sender has confirmed them. */
+  readonly visibleListDigest?: string | undefined;
   readonly plans: readonly RecipientPlan[];
   /** By recipient, as decided. Later steps may edit the plans, but no copy leaves with less than this. */
   readonly floors: ReadonlyMap<string, Floor>;
@@ -124,7 +127,7 @@ export interface BouncedRecipient {
   readonly recipient: EnvelopeRecipient;
   readonly failure: FailureName;
   readonly text: string;
-  /** Follows the text, if the content of the message caused the bounce. */
+  /** Follows the text, if the content of the message or a doubtful recipient caused the bounce. */
   readonly explanation?: Readonly<Record<Language, string>>;
 }
 
@@ -137,6 +140,8 @@ export interface QuarantinedRecipient {
   readonly rule?: string;
   /** Set for a PDF that is released automatically once its password is available. */
   readonly pdfWait?: PdfWait;
+  /** Set if it waits for its sender's answer. */
+  readonly questionWait?: QuestionWait;
   /** The previous gateway's decision no longer applies. An operator may have released the message past a rule. */
   readonly decideAgain?: { readonly pastRule?: string };
 }

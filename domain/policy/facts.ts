@@ -146,7 +146,7 @@ export interface MailFacts {
   readonly senderPerson?: UserFacts;
   readonly subject: string;
   readonly sizeBytes: number;
-  /** From inside: the number of addresses in To and Cc that are outside the sender's organisation. */
+  /** From inside: the number of addresses in To and Cc that are outside the sender's organisation, if there are several. */
   readonly visibleExternalCount?: number;
   readonly attachments: readonly AttachmentFacts[];
   /** Absent unless a rule needs it (detected-types.ts). For a message that is only described, the declared types stand in. */

@@ -108,7 +108,7 @@ export interface SessionInfo {
 }
 
 /** A notice that a rule requests: an acknowledgement to the sender, or an alert to the recipients of the named rule. */
-export type RuleNotice = 'acknowledge' | `alert ${string}`;
+export type RuleNotice = 'acknowledge' | 'reminder' | `alert ${string}`;
 
 /** The last event in a gateway's log: its position in decimal, and the start of its hash in hexadecimal. */
 export interface LogHead {

@@ -88,10 +88,18 @@ export function canAutoReply(sender: string | null, header: Header): boolean {
   return !isAutomatic(header) && !isFromList(header);
 }
 
-/** RFC 3834 §5: any Auto-Submitted value other than `no` marks an automatic message. */
-export function isAutomatic(header: Header): boolean {
+/** Unlike `canAutoReply`, this ignores X-Auto-Response-Suppress, which Exchange adds to what a person sends to a group. */
+export const isWrittenByPerson = (sender: string | null, header: Header): boolean =>
+  sender !== null && !isAutomatedSender(sender) && !isAutoSubmitted(header) && !isFromList(header);
+
+/** RFC 3834 §5: any value other than `no` marks an automatic message. */
+function isAutoSubmitted(header: Header): boolean {
   const submitted = firstValue(header, 'auto-submitted');
-  if (submitted !== null && !/^no\b/i.test(submitted)) return true;
+  return submitted !== null && !/^no\b/i.test(submitted);
+}
+
+export function isAutomatic(header: Header): boolean {
+  if (isAutoSubmitted(header)) return true;
   return header.fields.some(
     (field) => field.key === 'x-auto-response-suppress' && !/^none$/i.test(field.value),
   );

@@ -11,7 +11,7 @@ import type { Answers, CorrespondentFacts, Question, QuestionFacts } from '../qu
 import { type Reason, reason } from '../reasons.ts';
 import { evaluateRule } from '../rules/candidate-rules.ts';
 import type { CompiledRule } from '../rules/compile.ts';
-import { findActions, recipientAction } from '../rules/rule-actions.ts';
+import { findActions, isRecipientPass } from '../rules/rule-actions.ts';
 import type { PlanContext } from './context.ts';
 import { isConfidential } from './conversation-marks.ts';
 import { findDoubts } from './find-doubts.ts';
@@ -83,7 +83,7 @@ function isInScope(
   if (!ownCopies.some(({ protection }) => isEncryptionRequired(protection))) return false;
   // Encryption that depends only on whether the recipient has a key says nothing about the content.
   const deciding = ruleSet.rules.find((candidate) => candidate.rule.name === plan.rule)?.rule;
-  const action = recipientAction({ ...rule, passes: plan.passes ?? deciding?.passes ?? [] }, 'encrypt');
+  const [action] = findActions((plan.passes ?? deciding?.passes ?? []).filter(isRecipientPass), 'encrypt');
   return (
     action?.otherwise !== 'clear' ||
     floor.some(({ source }) => CONFIDENTIAL_SOURCES.includes(source)) ||

@@ -15,6 +15,7 @@ import type { PdfWait } from '#domain/mail/stages.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import { parseQuarantineReason, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
+import type { QuestionWait } from '#domain/policy/questions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
@@ -39,6 +40,8 @@ export interface QuarantineMetadata {
   readonly waitsFor?: readonly Method[];
   /** For a PDF: released automatically once its password exists. */
   readonly pdfWait?: PdfWait;
+  /** Released automatically to act on an answer, to remind the sender, or to bounce. */
+  readonly questionWait?: QuestionWait;
   /** The organisation whose rules applied. Absent if none did, or if an earlier version quarantined it. */
   readonly organisation?: string;
   /** The rule whose `hold` action applied. Absent if it waits for something else, or if an earlier version quarantined it. */

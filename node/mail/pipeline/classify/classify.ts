@@ -7,6 +7,7 @@ import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import type { MailAuthentication } from '#node/mail/dkim/mail-authentication.ts';
 import type { PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import { withCorrespondentsForRules } from '#node/mail/pipeline/plan/correspondent-facts.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { waitForDirectory, withFailedLookups } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import { withRequiredContent } from '#node/mail/pipeline/plan/search-content.ts';
@@ -24,7 +25,14 @@ export async function classifyWithKeys(
   const documents: DocumentPort = (request) => callMain('readDocuments', request);
   const requestFactsInOrder: typeof requestFacts = (request) =>
     requestFacts({ ...request, spoolId: parsed.header.spoolId, logHead: parsed.header.logHead });
-  const initial = await classify(parsed, requestFactsInOrder, lookUpUsers, documents, pdfKeys);
+  const gather = async (request: typeof requestFacts): Promise<Classified<PolicySnapshot>> => {
+    const classified = await classify(parsed, request, lookUpUsers, documents, pdfKeys);
+    return {
+      ...classified,
+      mail: await withCorrespondentsForRules(classified.mail, classified, { callMain }),
+    };
+  };
+  const initial = await gather(requestFactsInOrder);
   const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).ruleSet;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(initial.mail))
@@ -40,9 +48,7 @@ export async function classifyWithKeys(
   const { mayHaveChanged, failed } = await findKeys(neededKeys, messageRef, Date.now(), callMain, {
     isClockUncertain: initial.facts.clockUncertainty !== undefined,
   });
-  const current = mayHaveChanged
-    ? await classify(parsed, requestFacts, lookUpUsers, documents, pdfKeys)
-    : initial;
+  const current = mayHaveChanged ? await gather(requestFacts) : initial;
   const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
   return { ...current, mail: withFailedLookups(current.mail, failed, allowsUnencrypted) };
 }

@@ -10,7 +10,7 @@ import {
   originalMessageKeys,
   parseAutomaticMessage,
 } from '#domain/mail/automatic-message.ts';
-import { classifyMessage } from '#domain/mail/classify.ts';
+import { classifyMessage, findVisibleRecipients } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import {
   identifyMessage,
@@ -80,8 +80,10 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
     pdfKeys !== undefined &&
     isFromInside &&
     (await refersToProof(pdfKeys, entity.header, header.session.receivedAtMs));
+  const visible = isFromInside ? [...findVisibleRecipients(inspected.entity.header)] : [];
   const request = {
     sender: header.envelope.sender,
+    visibleRecipients: visible.length > 1 ? visible : undefined,
     claim: parseAuthorClaim(inspected.entity, header.envelope),
     zone: header.session.zone,
     listener: header.session.listener,

@@ -125,6 +125,8 @@ export interface FactsRequest {
   readonly cloud?: CloudOrigin | undefined;
   readonly receivedAtMs: number;
   readonly recipients: readonly string[];
+  /** The address keys in To and Cc, if it is from inside and has several. */
+  readonly visibleRecipients?: readonly string[] | undefined;
   /** Set if the message is about to be decided, and so may have to wait for the one that it replies to. */
   readonly spoolId?: string;
   /** The event log when the message was accepted. The facts are at least that recent. */
@@ -178,6 +180,10 @@ export interface FactsResponse {
   readonly passwordCommands: readonly string[];
   /** The webmail URL of the author's domain, if the policy lets senders manage their messages there. */
   readonly senderControlUrl?: string;
+  /** The webmail URL at which the author can answer questions about recipients. */
+  readonly answerUrl?: string;
+  /** Those of the request's `visibleRecipients` that are outside the sender's organisation. */
+  readonly visibleExternal?: readonly string[];
   /** Senders get a notice only if they must act, and once when the gateway first encrypts for them. */
   readonly omitsRoutineNotices?: true;
   /** For a mobile number in the subject; absent if there is no SMS provider. */

@@ -13,6 +13,7 @@ import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import type { SignMethod, TlsFacts } from '#domain/policy/facts.ts';
 import type { ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import type { NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
+import type { Answer } from '#domain/policy/questions.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { DocumentRequest, DocumentResponse } from '#node/formats/inspection/port.ts';
 import type { MailSigning } from '#node/mail/dkim/signing-key.ts';
@@ -209,6 +210,8 @@ export interface PartnerRequests {
   recall(request: RecallRequest): RecallResponse;
   /** The recipients for whom the sender recalled the message while it was in the quarantine. */
   findRecalledRecipients(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
+  /** What the sender has answered about the message, by question id. */
+  answers(request: { spoolId: string }): ReadonlyMap<string, Answer>;
   /** Whether this message causes its author's one notice about encryption. Always the same for a message that does. */
   claimFirstNotice(request: { address: string; spoolId: string }): boolean;
   /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */

@@ -22,6 +22,7 @@ export const INERT_HANDLERS: Handlers<Omit<MainPort, keyof LookupRequests>> = {
   mailbox: unsupported('fills no mailbox'),
   recall: () => 'message',
   findRecalledRecipients: () => [],
+  answers: () => new Map(),
   uploadLinks: () => new Map(),
   findStoppedEntries: () => [],
 };

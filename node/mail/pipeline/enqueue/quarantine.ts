@@ -11,6 +11,7 @@ import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelo
 import type { PdfWait } from '#domain/mail/stages.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { Method } from '#domain/policy/facts.ts';
+import type { QuestionWait } from '#domain/policy/questions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -27,6 +28,7 @@ export interface QuarantineReason {
   readonly reason: string;
   readonly waitsFor: readonly Method[];
   readonly pdfWait?: PdfWait | undefined;
+  readonly questionWait?: QuestionWait | undefined;
   readonly rule?: string | undefined;
   readonly findings?: readonly RuleFinding[];
   readonly organisation?: string | undefined;
@@ -38,7 +40,7 @@ export async function writeToQuarantine(
   header: SpoolHeader,
   octets: Octets,
   recipients: readonly EnvelopeRecipient[],
-  { reason, waitsFor, pdfWait, rule, findings = [], organisation }: QuarantineReason,
+  { reason, waitsFor, pdfWait, questionWait, rule, findings = [], organisation }: QuarantineReason,
 ): Promise<QuarantineMetadata> {
   mkdirSync(layout.spoolQuarantine, { recursive: true, mode: FOLDER_MODE });
   const addresses = recipients.map((recipient) => recipient.address);
@@ -62,6 +64,7 @@ export async function writeToQuarantine(
     heldAtMs: header.session.receivedAtMs,
     waitsFor: waitsFor.length > 0 ? waitsFor : undefined,
     pdfWait,
+    questionWait,
     rule,
     findings: findings.length > 0 ? findings : undefined,
     organisation,

@@ -39,6 +39,8 @@ export async function buildRecipientReports(
       missingSigner,
     ),
     ...neededNotices.forRecipient(plan.recipient),
+    isConfirmed: plan.confirmed?.includes('address') || undefined,
+    confirmedList: plan.confirmed?.includes('list') ? message.visibleListDigest : undefined,
   }));
 }
 

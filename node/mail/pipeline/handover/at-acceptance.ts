@@ -7,6 +7,7 @@ import type { DecryptedMail, ParsedMail } from '#domain/mail/stages.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import { encryptActions } from '#domain/policy/planning/first-decision-copies.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import { isStopped, PROTECTION_LEVEL, planLevel } from '#domain/policy/planning/protection-order.ts';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
@@ -15,6 +16,7 @@ import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.
 import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
+import { withCorrespondentsForRules } from '#node/mail/pipeline/plan/correspondent-facts.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { type FirstDecisions, toFirstDecision } from '#node/mail/pipeline/plan/first-decisions.ts';
 import { withRequiredContent } from '#node/mail/pipeline/plan/search-content.ts';
@@ -54,9 +56,11 @@ export async function reconstructDecisions(
   const getRuleSet = (recipient: string): CompiledRuleSet => context.getPolicy(recipient).ruleSet;
   // A fact that is absent at acceptance, such as one about the conversation, keeps its present value.
   const accepted = { ...message, ...context.mail, facts: { ...message.facts, ...context.mail.facts } };
-  const searched = await withRequiredContent(accepted, getRuleSet, ports.callMain);
+  const checked = await withCorrespondentsForRules(accepted, context, ports);
+  const searched = await withRequiredContent(checked, getRuleSet, ports.callMain);
   const withSizes = await withSizeFacts(searched, context, ports.callMain);
-  const plans = planMessage(await withTlsFacts(withSizes, context, ports), getRuleSet);
+  // Questions are left to the new decision, because there is no telling whether they were asked.
+  const plans = planMessage(await withTlsFacts(withSizes, context, ports), getRuleSet).map(asIfConfirmed);
   // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.
   const isTlsUseUnknown = isAdopted && ports.progressEntries.size === 0 && !message.facts.isEncrypted;
   for (const plan of plans) {

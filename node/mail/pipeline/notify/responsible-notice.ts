@@ -11,7 +11,11 @@ import {
 import { relevantFindings } from '#domain/mail/quarantine/quarantine-finding.ts';
 import type { OutgoingNotice } from '#domain/mail/stages.ts';
 import { isSignMethod } from '#domain/policy/facts.ts';
-import { parseQuarantineReason, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
+import {
+  parseQuarantineReason,
+  type QuarantineCause,
+  UNCONFIRMED_RECIPIENT,
+} from '#domain/policy/planning/quarantine-reason.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
@@ -19,11 +23,12 @@ import { computeAlertMac, isOwnAlert } from './alert-mark.ts';
 import { composeNotice } from './compose-notice.ts';
 import type { MessageWithoutNotices } from './recipient-outcome.ts';
 
-/** These end without anyone's help. */
+/** These end without an operator's help. */
 const PASSING_CAUSES: readonly QuarantineCause[] = [
   'lookup-pending',
   'directory-pending',
   'invitation-pending',
+  'awaits-sender',
 ];
 
 export async function buildResponsibleNotices(
@@ -39,7 +44,9 @@ export async function buildResponsibleNotices(
   if (ports.resumed || facts.zone !== 'inside') return [];
   // A device may send from an address in a mail domain, but reads no mail there.
   const hasAuthor = facts.author !== null && facts.submittedBy === undefined;
-  if (hasAuthor && isAuthorKnown) return [];
+  // An author who could not be asked about a recipient does not learn of the quarantine either.
+  const isUnconfirmed = message.quarantined.some(({ reason }) => reason === UNCONFIRMED_RECIPIENT);
+  if (hasAuthor && isAuthorKnown && !isUnconfirmed) return [];
   const notified = header.told ?? []; // legacy name
   const recipients = listStopped(message)
     .filter(({ outcome }) => !hasAuthor || outcome !== 'bounced') // `send` reports it if that bounce is undeliverable.

@@ -13,6 +13,7 @@ import { isConfidential } from '#domain/policy/planning/conversation-marks.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import { encryptActions, encryptedCopies } from '#domain/policy/planning/first-decision-copies.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 
@@ -87,7 +88,12 @@ function nextDecision(
   quarantined: QuarantinedRecipient | undefined,
   getRuleSet: RuleSetLookup,
 ): FirstDecision | undefined {
-  const earlier = message.recipientFacts.get(plan.recipient)?.firstDecision;
+  const { firstDecision: earlier, question } = message.recipientFacts.get(plan.recipient) ?? {};
+  if (quarantined && plan.questions) {
+    if (earlier?.questions) return earlier;
+    const decision = nextDecision(message, asIfConfirmed(plan), undefined, getRuleSet)!;
+    return { ...decision, questions: plan.questions, askedAtMs: question?.askedAtMs };
+  }
   const decision = toFirstDecision(message, plan, getRuleSet(plan.recipient));
   if (!quarantined) {
     const isConfidential = decision.isConfidential ?? earlier?.isConfidential;

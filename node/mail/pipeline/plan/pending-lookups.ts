@@ -10,7 +10,7 @@ import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { LOOKUP_PENDING } from '#domain/policy/planning/quarantine-reason.ts';
-import { formatReason } from '#domain/policy/reasons.ts';
+import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 
 /** Defers the message (node/mail/workers/fault.ts). */
 class DirectoryPendingError extends Error {
@@ -49,13 +49,30 @@ export function waitForLookups(
 ): readonly RecipientPlan[] {
   // A clock that was set back must not extend the wait.
   if (Math.abs(waitedMs) >= waitMs) return plans;
-  if (plans.length > 0 && plans.every(({ awaitsLookup }) => awaitsLookup))
-    throw new LookupPendingError(formatReason(plans[0]?.awaitsLookup ?? ''));
-  return plans.map((plan) => {
-    const { recipient, rule, awaitsLookup } = plan;
-    if (!awaitsLookup) return plan;
+  return defer(plans, ({ awaitsLookup }) => awaitsLookup);
+}
+
+/** Like `waitForLookups`, but without a time limit: a recipient is never passed unchecked. */
+export const waitForCorrespondents = (plans: readonly RecipientPlan[]): readonly RecipientPlan[] =>
+  defer(plans, ({ needsCorrespondents }) =>
+    needsCorrespondents === 'required' ? reason('step.question.unchecked') : undefined,
+  );
+
+function defer(
+  plans: readonly RecipientPlan[],
+  findCause: (plan: RecipientPlan) => Reason | undefined,
+): readonly RecipientPlan[] {
+  const causes = plans.map(findCause);
+  const isWaiting = ({ end }: RecipientPlan, i: number): boolean =>
+    causes[i] !== undefined || (end.kind === 'hold' && end.reason === LOOKUP_PENDING);
+  const cause = causes.find((candidate) => candidate !== undefined);
+  if (cause === undefined) return plans;
+  if (plans.every(isWaiting)) throw new LookupPendingError(formatReason(cause));
+  return plans.map((plan, i) => {
+    const ownCause = causes[i];
+    if (ownCause === undefined) return plan;
     const end = { kind: 'hold', reason: LOOKUP_PENDING } as const;
-    return { recipient, rule, copies: [], end, reasons: [awaitsLookup] };
+    return { recipient: plan.recipient, rule: plan.rule, copies: [], end, reasons: [ownCause] };
   });
 }
 

@@ -9,12 +9,14 @@ import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { decideWithScan } from '#node/mail/pipeline/scan/scan.ts';
+import { digestList } from '#node/mail/questions/confirmation-codes.ts';
 import { respondToChallenge } from './acme-challenge.ts';
 import { keepQuarantined } from './adopted-message.ts';
 import { replaceBrowserBounce } from './browser-bounce.ts';
+import { decideWithRecipientChecks } from './check-recipients.ts';
 import { decideMessage } from './decide.ts';
 import { bounceRejectedReset } from './password-reset.ts';
-import { waitForDirectory, waitForLookups } from './pending-lookups.ts';
+import { waitForCorrespondents, waitForDirectory, waitForLookups } from './pending-lookups.ts';
 import { handleRecall } from './recall.ts';
 import { withSizeFacts } from './size-facts.ts';
 import { withTlsFacts } from './tls-facts.ts';
@@ -27,7 +29,7 @@ interface PlanResult {
   readonly record: DecisionRecord | null;
 }
 
-/** Throws if the message has to wait in the spool for a directory, a key lookup or a virus scanner. */
+/** Throws if the message has to wait in the spool for a directory, a key lookup, the history of correspondents or a virus scanner. */
 export async function planDelivery(
   message: DecryptedMail,
   policyContext: PolicyContext<PolicySnapshot>,
@@ -35,17 +37,17 @@ export async function planDelivery(
 ): Promise<PlanResult> {
   const { session, releasedAtMs } = message.header;
   const withSizes = await withSizeFacts(message, policyContext, ports.callMain);
-  const decided = await decideWithScan(
-    await withTlsFacts(withSizes, policyContext, ports),
-    (scanned) => decideMessage(scanned, policyContext, ports.settings.recordsDecisions),
-    ports,
-  );
+  const decide = (mail: DecryptedMail) => decideMessage(mail, policyContext, ports.settings.recordsDecisions);
+  const withTls = await withTlsFacts(withSizes, policyContext, ports);
+  const checked = await decideWithRecipientChecks(withTls, decide, policyContext, ports);
+  const decided = await decideWithScan(checked.mail, decide, ports, checked.decision);
   const bounce = await replaceBrowserBounce(message, decided.plans, ports);
   let plans = keepQuarantined(bounce.plans, ports.progressEntries);
   const { clockUncertainty, clockSlackMs = 0 } = policyContext.facts;
   const slackMs = clockUncertainty ? Infinity : clockSlackMs; // A wrong clock may be the very cause of a failed lookup.
   waitForDirectory(plans, session.receivedAtMs, Date.now(), slackMs);
   const waitedMs = Date.now() - (releasedAtMs ?? session.receivedAtMs);
+  plans = waitForCorrespondents(plans);
   plans = waitForLookups(plans, waitedMs, (ports.settings.lookups?.waitMs ?? 0) + slackMs);
   const challenge = await respondToChallenge(message, plans, ports);
   plans = await handleRecall(message, challenge.plans, policyContext, ports);
@@ -54,8 +56,17 @@ export async function planDelivery(
     plans = plans.map((plan) => withReasons(plan, [reason('step.conversationPresumed')]));
   plans = await generateMissingKeys(plans, session.zone, ports);
   const plainSubject = removeCommands(message.facts.subject, policyContext.policy.commands);
+  const { visibleExternal = [] } = policyContext.facts;
+  const isListConfirmed = plans.some(({ confirmed }) => confirmed?.includes('list'));
   return {
-    mail: { ...message, plans, floors: decided.floors, plainSubject },
+    mail: {
+      ...message,
+      recipientFacts: checked.mail.recipientFacts,
+      plans,
+      floors: decided.floors,
+      plainSubject,
+      visibleListDigest: isListConfirmed ? digestList(visibleExternal) : undefined,
+    },
     notices: [...challenge.notices, ...bounce.notices],
     record: decided.record,
   };

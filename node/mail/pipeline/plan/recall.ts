@@ -203,7 +203,8 @@ async function handleOutlookRecall(
 
 /** Drops the recipients for whom the sender recalled the message while it waited in the quarantine. */
 async function withoutRecalled({ header }: DecryptedMail, plans: Plans, { callMain }: Ports): Promise<Plans> {
-  if (header.releasedAtMs === undefined && !header.pdfWaited) return plans;
+  const hasWaited = header.releasedAtMs !== undefined || header.pdfWaited || header.firstDecisions?.length;
+  if (!hasWaited) return plans;
   const recipients = plans.map(({ recipient }) => recipient);
   const recalled = await callMain('findRecalledRecipients', { spoolId: header.spoolId, recipients });
   return plans.map((plan) =>

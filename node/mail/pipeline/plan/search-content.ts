@@ -80,8 +80,8 @@ async function withRequiredFindings<Mail extends MaybeDecrypted>(
   getRuleSet: RuleSetLookup,
   documents: DocumentPort,
 ): Promise<Mail> {
-  const maySearch = ({ testsContent, precautions }: CompiledRuleSet): boolean =>
-    testsContent || precautions.length > 0;
+  const maySearch = ({ testsContent, precautions, questions }: CompiledRuleSet): boolean =>
+    testsContent || precautions.length > 0 || questions.some(({ searches }) => searches.length > 0);
   if (!anyRuleSet(message, getRuleSet, maySearch)) return message;
   const { recipients, past } = buildDecisionView(message);
   const searches = recipients.map((recipient) => {

@@ -85,14 +85,24 @@ export async function protectMessage(
   const plans = message.plans.filter(({ recipient }) => !belowFloor.has(recipient));
   quarantined.push(...listPasswordWaits(message), ...listPlannedQuarantines(message, plans));
   bounced.push(...listPlannedBounces(message, plans));
-  const result = {
+  const decided = {
     ...message,
     outgoing,
     ...withoutBackscatter(message, { bounced, quarantined }),
     earlierNotices: collectEarlierNotices(message),
   };
-  if (ports.resumed) return { ...result, notices: [] };
+  if (ports.resumed) return { ...decided, notices: [] };
+  const asked = message.plans.some(({ questions }) => questions)
+    ? await (await import('#node/mail/pipeline/notify/ask-sender.ts')).askSender(
+        decided,
+        commands,
+        facts,
+        ports,
+      )
+    : { notices: [] };
+  const result = { ...decided, ...asked };
   const notices = [
+    ...asked.notices,
     ...(await buildPdfInvitations(result, message.passwords, ports)),
     ...(await buildSenderNotices(result, message, commands, facts, ports)),
     ...(await buildRuleAlerts(message, facts, ports)),

@@ -141,6 +141,7 @@ function gatherPolicyFacts(
     senderAddress !== null && localUsers.isInternal(senderAddress) && !isRewrittenSender(senderAddress);
   const { provider, defaultCountry, countries } = models.sms.configuration.settings;
   const { uploadLinks, uploadCommand } = models.contact.settings;
+  const webmailUrl = findAuthorWebmailUrl(models, author.address);
   const senderFacts = (address: string) => {
     const isInternal = localUsers.isInternal(address);
     return { address, isInternal, enrolled: isInternal && localUsers.isUser(address) };
@@ -155,7 +156,9 @@ function gatherPolicyFacts(
     pdfPolicy: models.pdf.policy,
     passwordCommands: [...Object.values(models.pdf.policy.commands), models.webmail.policy.resetCommand],
     webmailReset: models.webmail.hasServers() ? models.webmail.policy.resetCommand : undefined,
-    senderControlUrl: findSenderControlUrl(models, author.address),
+    senderControlUrl: models.webmail.policy.senderControl ? webmailUrl : undefined,
+    answerUrl: webmailUrl,
+    visibleExternal: request.visibleRecipients?.filter((address) => !scope.isInternal(address)),
     omitsRoutineNotices: !models.routineNotices.isOn || undefined,
     numberRules: provider ? { defaultCountry, countries } : undefined,
     uploadCommand:
@@ -198,8 +201,8 @@ function listTestedFields(ruleSet: RuleSet | undefined): readonly string[] {
   return fields;
 }
 
-function findSenderControlUrl(models: ReadModels, author: string | null): string | undefined {
-  const isOffered = author !== null && models.webmail.policy.senderControl && models.webmail.hasServers();
+function findAuthorWebmailUrl(models: ReadModels, author: string | null): string | undefined {
+  const isOffered = author !== null && models.webmail.hasServers();
   const url = isOffered ? getWebmailUrl(models, author) : null;
   return url ?? undefined;
 }

@@ -15,6 +15,7 @@ import { pdfCommandWords } from '#domain/partners/pdf/subject-commands.ts';
 import { SMS_COMMAND_WORDS } from '#domain/partners/sms/subject-command.ts';
 import { EXPIRY_COMMANDS } from '#domain/policy/commands/implied-protection.ts';
 import { planWithoutKeys } from '#domain/policy/planning/plan-keys.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import type { UnpackWinmail } from '#domain/policy/rules/rule-set.ts';
 import { compatibilityClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { buildKeyFiles, selectKeyFiles } from '#node/mail/pipeline/content/key-files.ts';
@@ -57,7 +58,9 @@ export async function rewriteMessage(
   { facts, policy, getPolicy }: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<RewrittenMail> {
-  const conversation = await markConversation(message, { facts, policy, getPolicy }, ports.callMain);
+  // Its author can forward a withheld message, or follow it up, before answering.
+  const asSent = { ...message, plans: message.plans.map(asIfConfirmed) };
+  const conversation = await markConversation(asSent, { facts, policy, getPolicy }, ports.callMain);
   await prepareLaterNotices(message, ports);
   // First, because a password may go by SMS.
   const numberOutcome = ports.resumed ? null : await storeSubjectNumber(message, facts, ports.callMain);

@@ -28,8 +28,8 @@ export async function decideWithScan<Decision extends { readonly plans: readonly
   mail: DecryptedMail,
   decide: (mail: DecryptedMail) => Decision,
   ports: ScanStagePorts,
+  decision: Decision = decide(mail),
 ): Promise<Decision> {
-  const decision = decide(mail);
   const plansToScan = decision.plans.filter(needsScan);
   if (plansToScan.length === 0) return decision;
   const abortController = new AbortController();

@@ -10,6 +10,7 @@ import type { PartnerRequests } from '#node/mail/pipeline/contracts/requests.ts'
 import type { AddInCalls } from '#node/mail/protect/port/add-in-calls.ts';
 import type { NotificationCalls } from '#node/mail/protect/port/notification-calls.ts';
 import type { PipelineStateWriter } from '#node/mail/protect/port/pipeline-state.ts';
+import { readAnswers } from '#node/mail/questions/answers.ts';
 import { createSmsSender } from '#node/mail/sms/sms.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -84,6 +85,7 @@ export async function startPartners(given: Ports): Promise<Partners> {
       mailbox: retryUntilOffline(ports, createMailboxHandler(ports)),
       recall: createRecallHandler(ports),
       findRecalledRecipients: (message) => findRecalledRecipients(ports, message),
+      answers: ({ spoolId }) => readAnswers(ports.ledger, spoolId),
       claimFirstNotice: (request) => claimFirstNotice(ports, request),
       recordPhoneNumber: (request) => storeNumber(ports, request),
       uploadLinks: (request) => issueUploadLinks(ports, request),

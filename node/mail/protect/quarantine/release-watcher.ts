@@ -1,7 +1,7 @@
 /**
- * Returns quarantined messages to the pipeline, on request or automatically once the key they are waiting for is available.
+ * Returns quarantined messages to the pipeline, on request or automatically once the key or the answer that they wait for is there.
  *
- * New keys arrive as events, so waiting messages are checked whenever the log advances. They are also checked
+ * Keys and answers arrive as events, so waiting messages are checked whenever the log advances. They are also checked
  * periodically, because a certificate can become valid, or a CRL reachable, without an event. A missing sidecar means
  * that a crash interrupted a release.
  */
@@ -9,6 +9,7 @@
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isSignMethod, type SignMethod } from '#domain/policy/facts.ts';
 import type { QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
+import type { QuestionWait } from '#domain/policy/questions.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
@@ -34,6 +35,8 @@ export interface ReleasePorts extends Pick<MailContext, 'layout' | 'nowMs' | 'lo
   readonly hasNewKeys: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
   /** Whether the directories have responded for all these addresses. */
   readonly areResolved: (addresses: readonly string[]) => Promise<boolean>;
+  /** Returns why a message that waits for its sender must be decided again, or null. */
+  readonly checkQuestions: (spoolId: string, wait: QuestionWait) => Promise<string | null>;
   /** Records in the quarantined message which rule to skip, or that it is to be bounced. */
   readonly applyRequest: (holdId: string, request: ReleaseRequest) => Promise<void>;
 }
@@ -83,11 +86,12 @@ async function tryApplyRequest(
 
 /** Returns null if the message must keep waiting. */
 async function findReleaseReason(
-  { findAvailableMethods, hasNewKeys, areResolved }: ReleasePorts,
+  { findAvailableMethods, hasNewKeys, areResolved, checkQuestions }: ReleasePorts,
   quarantined: QuarantineMetadata,
   cause: QuarantineCause,
 ): Promise<string | null> {
   const { waitsFor = [], sender, recipients } = quarantined;
+  if (quarantined.questionWait) return checkQuestions(quarantined.spoolId, quarantined.questionWait);
   if (cause === 'lookup-pending') return 'returned to the spool to wait for a lookup';
   if (cause === 'directory-pending')
     return (await areResolved([...(sender ? [sender] : []), ...recipients]))

@@ -19,9 +19,10 @@ import { applyReleaseRequest } from './apply-release-request.ts';
 import { createMethodFinder } from './available-methods.ts';
 import { createPreviewGate } from './preview-gate.ts';
 import { type QuarantinePool, serveQuarantine } from './quarantine-server.ts';
+import { checkQuestions } from './question-waits.ts';
 import { releaseJob } from './release-watcher.ts';
 
-interface Ports extends Pick<MailContext, 'layout' | 'models' | 'nowMs' | 'log'> {
+interface Ports extends Pick<MailContext, 'layout' | 'node' | 'models' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly directory: UserDirectory;
@@ -60,6 +61,7 @@ export async function startQuarantine(ports: Ports): Promise<RunningProcess> {
         await directory.prefetch(addresses);
         return addresses.every((address) => !directory.getUserFacts(address).unknown);
       },
+      checkQuestions: (spoolId, wait) => checkQuestions(ports, spoolId, wait),
       applyRequest: (holdId, request) => applyReleaseRequest(layout, keys, holdId, request),
     }),
   ]);

@@ -203,4 +203,6 @@ function startWorkers(ports: Ports, inFlight: InFlight, recordsDecisions: boolea
 /** Whether the message left recipients in the quarantine whose wait may already be over. */
 const mayBeReleasable = ({ report, hasRestoredQuarantineEntries }: PipelineResult): boolean =>
   hasRestoredQuarantineEntries === true ||
-  report.recipients.some(({ why }) => parseQuarantineReason(why) === 'lookup-pending');
+  report.recipients.some(({ why }) =>
+    ['lookup-pending', 'awaits-sender'].includes(parseQuarantineReason(why)),
+  );

@@ -38,6 +38,7 @@ function arbitraryForField(field: ConditionField, begin: unknown): fc.Arbitrary<
         { hours: '22:00-06:00', zone: 'Asia/Tokyo' },
       );
     case 'nothing':
+    case 'count':
     case 'content':
     case 'attachment':
     case 'header':
