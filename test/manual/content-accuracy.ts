@@ -23,9 +23,8 @@ import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { encodedPart } from '#test/support/node/formats/inspection/messages.ts';
 import { mail, partner } from '#test/unit/domain/policy/facts.ts';
+import { formatRate } from './rates.ts';
 
-/** The quantile of the normal distribution for a two-sided 95 % interval. */
-const Z = 1.96;
 const OUTGOING: Rule = {
   name: 'Outgoing',
   when: { direction: 'outgoing' },
@@ -88,20 +87,6 @@ function formatFindings(findings: readonly ContentFinding[]): string {
     return [`#${i + 1} ${[...counts, ...causes].join(' ')}`];
   });
   return searches.join('  ');
-}
-
-function wilsonInterval(matched: number, total: number): [number, number] {
-  const centre = matched + Z ** 2 / 2;
-  const margin = Z * Math.sqrt((matched * (total - matched)) / total + Z ** 2 / 4);
-  const divisor = total + Z ** 2;
-  return [Math.max(0, centre - margin) / divisor, (centre + margin) / divisor];
-}
-
-const formatPercent = (share: number): string => (100 * share).toFixed(2);
-
-function formatRate(matched: number, total: number): string {
-  const interval = wilsonInterval(matched, total).map(formatPercent).join('–');
-  return `${matched}/${total}\t${formatPercent(matched / total)} %\t(${interval})`;
 }
 
 const { values, positionals } = parseArgs({ options: { list: { type: 'boolean' } }, allowPositionals: true });
