@@ -5,6 +5,7 @@ import type { ListHistoryCopies } from '#node/cluster/requests/history-copies.ts
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
+import type { FindCorrespondents } from '#node/storage/trace/deliveries.ts';
 import { createLocalRecords } from './decisions/local-records.ts';
 import {
   createRecordReader,
@@ -18,6 +19,7 @@ import {
   type Replication,
   type ReplicationDeps,
 } from './replication/open-replication.ts';
+import { createCorrespondentFinder } from './traces/lookups/find-correspondents.ts';
 import { serveDeliveries } from './traces/lookups/find-deliveries.ts';
 import type { QueryGateways } from './traces/queries/cluster-traces.ts';
 import { type LocalTraces, openLocalTraces } from './traces/queries/local-traces.ts';
@@ -37,6 +39,7 @@ export interface History {
   readonly reader: RecordReader;
   /** Reads the history of a gateway that does not respond from a copy. */
   readonly queryGateways: QueryGateways;
+  readonly findCorrespondents: FindCorrespondents;
   readonly listCopies: ListHistoryCopies;
   readonly survey: HistorySurveyor['survey'];
   /** A second step, because replication must follow retention and erasure, which in turn need the traces. */
@@ -48,20 +51,31 @@ export async function startHistory(ports: HistoryPorts): Promise<History> {
   const { layout, log, models, gateways, peerProxy, isInternal } = ports;
   const shutdown = new ShutdownStack();
   const reader = shutdown.add(createRecordReader(layout, ports.unreadableRecordsError));
-  const { survey, listCopies, findOwner, noteTracesExpired, replicate } = openReplication(ports);
+  const { survey, listCopies, findOwner, hasCurrentCopy, noteTracesExpired, replicate } =
+    openReplication(ports);
   const records = createLocalRecords(reader, models);
   const traces = shutdown.add(
     await openLocalTraces(layout, log, records, isInternal, { findOwner, noteTracesExpired }),
   );
   const queryMembers = createGatewayQuerier(traces, peerProxy, gateways);
   const queryGateways = withHistoryCopies(queryMembers, traces, peerProxy, listCopies);
-  shutdown.add(
-    await serveDeliveries(layout, queryGateways, ports.createCorrespondenceCheck(queryGateways), log),
-  );
+  const findCorrespondents = createCorrespondentFinder({
+    traces,
+    gateways,
+    peerProxy,
+    hasCurrentCopy,
+    listOwnDomains: (organisation) =>
+      [...models.users.domains()].flatMap((own) => (own.organisation === organisation ? own.domain : [])),
+    isDemo: ports.settings.tryOut,
+    log,
+  });
+  const hasCorrespondedWith = ports.createCorrespondenceCheck(queryGateways);
+  shutdown.add(await serveDeliveries(layout, queryGateways, hasCorrespondedWith, findCorrespondents, log));
   return {
     traces,
     reader,
     queryGateways,
+    findCorrespondents,
     listCopies,
     survey,
     replicate: (stores) => replicate({ ...stores, traces }),

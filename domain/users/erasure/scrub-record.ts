@@ -67,6 +67,8 @@ function blankNames(
   if (isSigner) return { ...copy, name: '', ...(fields.issuer === fields.name && { issuer: '' }) };
   // It would show who wrote a message to anyone who has its body.
   if (isSender && 'bodyDigest' in fields) return { ...copy, bodyDigest: '' };
+  // With the other recipients, the digest would confirm a guess at the erased one.
+  if ('confirmedList' in fields) return { ...copy, confirmedList: '' };
   // An operator's reason is also in the event log.
   return 'by' in fields && typeof fields.reason === 'string' ? { ...copy, reason: '' } : copy;
 }

@@ -27,6 +27,7 @@ import type { createValidateClient } from '#node/pki/revocation/client.ts';
 import type { createFetchClient } from '#node/platform/fetch/client.ts';
 import type { EraseLocally } from '#node/privacy/erasure/local-erasure.ts';
 import type { Retention } from '#node/privacy/retention/retention.ts';
+import type { FindCorrespondents } from '#node/storage/trace/deliveries.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
 
 /** One set of read models, one clock, and the clients that the process keeps open. */
@@ -46,6 +47,7 @@ export interface ServerDeps extends OfflineActionDeps {
   readonly backups: BackupRunner;
   readonly reader: RecordReader;
   readonly queryGateways: QueryGateways;
+  readonly findCorrespondents: FindCorrespondents;
   readonly localReports: LocalReports;
   readonly listHistoryCopies: ListHistoryCopies;
   readonly surveyHistory: () => Promise<HistorySurvey>;

@@ -95,6 +95,7 @@ export async function startSubsystems(context: ProcessContext, nowMs: () => numb
     journal,
     reader: history.reader,
     queryGateways: history.queryGateways,
+    findCorrespondents: history.findCorrespondents,
     localReports,
     listHistoryCopies: history.listCopies,
     surveyHistory: history.survey,

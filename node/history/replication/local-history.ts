@@ -214,6 +214,14 @@ export class LocalHistory {
     return performance.now() - (this.#upToDateAt.get(origin) ?? Number.NEGATIVE_INFINITY) < FOLLOWING_MS;
   }
 
+  /** Whether the copy of this gateway's present history is up to date. */
+  hasCurrentCopy(node: string): boolean {
+    return [...this.#upToDateAt.keys()].some((origin) => {
+      const owner = this.findOwner(origin);
+      return owner.node === node && !owner.isRestored && this.isFollowing(origin);
+    });
+  }
+
   #addMark(): void {
     if (this.#isEnded || performance.now() - this.#markedAt < MARK_INTERVAL_MS) return;
     this.#markedAt = performance.now();

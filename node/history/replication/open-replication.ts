@@ -107,6 +107,7 @@ export function openReplication(deps: ReplicationDeps) {
     survey,
     listCopies,
     findOwner: (origin: string) => local.findOwner(origin),
+    hasCurrentCopy: (node: string) => local.hasCurrentCopy(node),
     noteTracesExpired: (origin: string) => local.noteTracesExpired(origin),
     replicate,
   };

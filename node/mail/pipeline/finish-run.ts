@@ -1,6 +1,7 @@
 /** Ends a run of the pipeline: queues its copies, and reports what became of the message. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
+import { isAutomatic } from '#domain/mail/notices/notice.ts';
 import type { DecryptedMail, ReceivedMessage } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
 import { reportUnprocessed } from '#node/storage/queue/stopped-messages.ts';
@@ -74,6 +75,8 @@ function buildReport(
     spoolId: mail.header.spoolId,
     messageId: firstValue(mail.entity.header, 'message-id') ?? '',
     sender: mail.header.envelope.sender,
+    author: mail.facts.author,
+    isAutomatic: isAutomaticReply(mail) || undefined,
     sizeBytes: mail.octets.sizeBytes,
     ...positions,
     verdict: worstVerdict(mail),
@@ -89,6 +92,13 @@ function buildReport(
     stages,
   };
 }
+
+/** `auto-generated` alone does not count: applications set it on invoices as well as on acknowledgements. */
+const isAutomaticReply = ({ facts, entity: { header } }: Run['mail']): boolean =>
+  facts.zone === 'inside' &&
+  (facts.automatic !== undefined ||
+    facts.isAutomaticResponse === true ||
+    (isAutomatic(header) && ['in-reply-to', 'references'].some((name) => firstValue(header, name) !== null)));
 
 /** A message whose structure cannot be parsed is never relayed unexamined: an administrator decides. */
 export async function quarantineUnparsed(

@@ -15,7 +15,7 @@ import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { Deliveries, DeliveriesPort } from '#node/storage/trace/deliveries.ts';
+import type { Deliveries, DeliveriesPort, FindCorrespondents } from '#node/storage/trace/deliveries.ts';
 import type { SentMessagesPort } from '#node/storage/trace/sent-messages.ts';
 import { createBrowserMessageFinder } from './browser-messages.ts';
 import { createSentMessageFinder } from './sent-messages.ts';
@@ -77,6 +77,7 @@ export function serveDeliveries(
   layout: Layout,
   queryGateways: QueryGateways,
   hasCorrespondedWith: CorrespondenceCheck,
+  findCorrespondents: FindCorrespondents,
   log: Log,
 ): Promise<IpcServer> {
   const sentMessages = createSentMessageFinder(createClusterTraces(queryGateways));
@@ -87,7 +88,7 @@ export function serveDeliveries(
       noticeProgress: ({ traceId }) => sentMessages.noticeProgress(traceId),
       sentByTopic: sentMessages.byTopic,
       latestSent: sentMessages.latest,
-      correspondents: () => null,
+      correspondents: findCorrespondents,
       hasCorresponded: ({ organisation, address }) => hasCorrespondedWith(organisation, address),
       find: ({ ciphertext }) => findDeliveries(queryGateways, ciphertext),
       findByBody: ({ bodyDigest }) => findDeliveries(queryGateways, bodyDigest, 'bodyDigest'),

@@ -56,6 +56,7 @@ const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [
   ['no encryption possible', reason('step.noEncryption.clear')],
   ['a meeting request, by the setting', reason('step.meeting.signed')],
   ['direction: incoming', reason('step.direction.incoming')],
+  ['direction: outgoing', reason('step.direction.outgoing')],
   ['direction: relay', reason('step.direction.relay')],
   ['direction: internal', reason('step.direction.internal')],
   ...(['smime', 'openpgp', 'pdf', 'webmail'] as const).map(

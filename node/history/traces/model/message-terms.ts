@@ -6,6 +6,7 @@ import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { isSystemMailId, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import { buildTrace } from './build-trace.ts';
+import { formatCorrespondentTerm, listCorrespondentTerms } from './correspondent-terms.ts';
 import { STATE_BY_STATUS } from './message-status.ts';
 import { isSentOutside, matchingEncryptionFilters, summarizeMessage } from './message-summary.ts';
 import { toNoticeTrace } from './recipient-notices.ts';
@@ -36,6 +37,7 @@ export function extractSearchTerms(parts: MessageRecords): Set<string> {
     ...identifierValues(parts),
     ...decisionValues(parts),
     ...deliveryValues(parts),
+    ...correspondentValues(parts, trace),
   ];
   return new Set(values.flatMap(([field, value]) => (value ? toTerm(field, value) : [])));
 }
@@ -107,6 +109,11 @@ function* deliveryValues({ sent }: MessageRecords): Generator<FieldValue> {
     yield ['server', name];
     yield ['server', address];
   }
+}
+
+function* correspondentValues(parts: MessageRecords, trace: MessageTrace): Generator<FieldValue> {
+  for (const term of listCorrespondentTerms(parts, trace))
+    yield ['correspondent', formatCorrespondentTerm(term)];
 }
 
 /** The address and its `@domain`. */

@@ -107,7 +107,13 @@ export function createRecipientTracer(
     const notices = collectNotices(decided, decidedAtMs, findNotification, traced);
     const mailbox = findMailboxEvents(decided, notices);
     const copyRecords = listCopyRecords(decided, findSentRecords);
-    const { notices: _own, earlierNotices: _earlier, ...decision } = decided;
+    const {
+      notices: _own,
+      earlierNotices: _earlier,
+      isConfirmed: _isConfirmed,
+      confirmedList: _list,
+      ...decision
+    } = decided;
     const recipient = {
       ...decision,
       ...(mailbox && { mailbox }),

@@ -42,6 +42,8 @@ const decidedSchema = z.looseObject({
   ruleBookPosition: z.string(),
   verdict: z.custom<Verdict>((value) => typeof value === 'object' && value !== null && 'layers' in value),
   isDemo: z.boolean().optional(),
+  author: z.string().nullish(),
+  isAutomatic: z.boolean().optional(),
   ciphertexts: z.array(z.string()).optional(),
   redirectOf: z
     .object({
@@ -90,6 +92,8 @@ const decidedSchema = z.looseObject({
         .array(z.object({ purpose: z.enum(NOTICE_PURPOSES), queueId: z.string(), to: z.string() }))
         .optional(),
       earlierNotices: z.array(z.object({ purpose: z.enum(NOTICE_PURPOSES), message: z.string() })).optional(),
+      isConfirmed: z.boolean().optional(),
+      confirmedList: z.string().optional(),
       /** If absent, the time of the message's latest decision. */
       atMs: z.number().optional(),
     }),

@@ -14,9 +14,10 @@ export const protectionTerms = (filter: ProtectionFilter): string[] => {
 
 /**
  * `from`, `to`: an address or `@domain`. `server`: the next hop's name or address. `hit`, `monitored`, `origin`: see rule-hits.ts.
- * `notice`: the spool id of an invitation or receipt for the message.
+ * `notice`: the spool id of an invitation or receipt for the message. `correspondent`: see correspondent-terms.ts.
  */
 export type TermField =
+  | 'correspondent'
   | 'from'
   | 'to'
   | 'message'

@@ -17,6 +17,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { copyLayout } from '#node/storage/history/copy-layout.ts';
 import { NO_ROWS, type Row, type RowStore } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
+import { matchCorrespondents } from './match-correspondents.ts';
 import { ReplicaIndexes } from './replica-indexes.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
 
@@ -76,6 +77,10 @@ export async function openLocalTraces(
         return { ...(await queryIndex(node, index, query)), ...(isRestored && { isBeforeRestore: true }) };
       });
       return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...copies]) };
+    }
+    if (query.ask === 'correspondents') {
+      const copies = (await replicas.list()).map(([, index]) => index);
+      return localResponse({ correspondents: await matchCorrespondents(ownIndex, copies, query) });
     }
     const { origin = null } = query;
     if (query.ask === 'flow') {

@@ -49,7 +49,8 @@ export function withHistoryCopies(
   listCopies: ListHistoryCopies,
 ): QueryGateways {
   return async (query, timeoutMs) => {
-    if (query.ask === 'find' || query.ask === 'parts') return queryGateways(query, timeoutMs);
+    if (query.ask === 'find' || query.ask === 'parts' || query.ask === 'correspondents')
+      return queryGateways(query, timeoutMs);
     const [responses, copies] = await Promise.all([queryGateways(query, timeoutMs), listCopies()]);
     const responding = responses.flatMap(({ node, sources }) => (sources === null ? [] : node));
     const copied = await readMissingHistories(copies, responding, async (copy) => {
@@ -68,7 +69,7 @@ export function withHistoryCopies(
 
 /** If the gateway was restored, counts from the copy start at the time of its backup, so that nothing is counted twice. */
 function toCopyQuery(
-  query: Exclude<TraceQuery, { ask: 'find' | 'parts' }>,
+  query: Exclude<TraceQuery, { ask: 'find' | 'parts' | 'correspondents' }>,
   { origin, endedBy }: HistoryCopy,
 ): TraceQuery {
   if (!endedBy || (query.ask !== 'rule-hits' && query.ask !== 'flow')) return { ...query, origin };

@@ -8,6 +8,7 @@
  */
 
 import { z } from 'zod';
+import type { AddressMatch } from '#domain/policy/correspondents/known-addresses.ts';
 import type { DraftTestResult } from '#node/history/decisions/try-draft.ts';
 import { flowQuerySchema, flowStepsSchema } from '#node/history/traces/flow/flow-steps.ts';
 import { MESSAGE_STATES, MESSAGE_STATUSES } from '#node/history/traces/model/message-status.ts';
@@ -51,6 +52,32 @@ export const traceFilters = {
   untilMs: z.number().int().nonnegative().optional(),
 };
 
+/** Answered from all the histories on a gateway together. Addresses are in lower case. Releases before 1.1 do not respond to this. */
+const correspondentsQuerySchema = z.strictObject({
+  ask: z.literal('correspondents'),
+  organisation: z.string().max(TEXT_CHARS_MAX),
+  isDemo: z.boolean(),
+  author: z.string().max(TEXT_CHARS_MAX).nullable(),
+  recipients: z.array(z.string().max(TEXT_CHARS_MAX)).max(ROWS_MAX),
+  listDigest: z.string().max(TEXT_CHARS_MAX).optional(),
+});
+export type CorrespondentsQuery = z.infer<typeof correspondentsQuerySchema>;
+
+const lookAlikeSchema = z.object({ suggestion: z.string().optional() });
+const addressMatchSchema: z.ZodType<AddressMatch> = z.object({
+  isKnown: z.boolean(),
+  isMailboxKnown: z.boolean().optional(),
+  isDomainKnown: z.boolean().optional(),
+  similarAddress: lookAlikeSchema.optional(),
+  similarDomain: lookAlikeSchema.optional(),
+});
+const correspondentMatchesSchema = z.object({
+  /** For each recipient, what each history says. */
+  matches: z.array(z.array(addressMatchSchema)),
+  isListConfirmed: z.boolean(),
+});
+export type CorrespondentMatches = z.infer<typeof correspondentMatchesSchema>;
+
 /** `ask` names the kind of query. */
 export const traceQuerySchema = z.discriminatedUnion('ask', [
   z.strictObject({
@@ -70,6 +97,7 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),
+  correspondentsQuerySchema,
   /** A copy's hours before `sinceMs` count as empty. */
   flowQuerySchema.extend({ origin, sinceMs: z.number().optional() }),
   /** CAs seen in signed mail that are neither trusted nor distrusted yet. */
@@ -112,6 +140,8 @@ const sourceSchema = z.object({
     .array(z.object({ spoolId, parts: messageRecordsSchema }))
     .max(ROWS_MAX)
     .default([]),
+  /** For `correspondents`. */
+  correspondents: correspondentMatchesSchema.optional(),
   /** For `authorities`. */
   authorities: z.array(seenCaSchema).max(SEEN_CAS_MAX).optional(),
   /** For `inactive`. */

@@ -12,13 +12,14 @@ import { computeChanges } from './trace-changes.ts';
 import {
   buildMessageWrites,
   collectAddressKeys,
+  type OnWritten,
   storedIndexKeys,
   type Write,
   writeAll,
 } from './trace-keys.ts';
 import type { Store } from './trace-postings.ts';
 
-const FORMAT = '4'; // Version of the key layout, and of how the terms are derived.
+const FORMAT = '5'; // Version of the key layout, and of how the terms are derived.
 /** The keys that any format derives from the messages. Release 0.1.0 had `addr!`, and no key `format`. */
 const DERIVED_PREFIXES = ['addr!', 'address!', 'term!', 'time!'];
 const REINDEX_BATCH_SIZE = 256;
@@ -62,6 +63,7 @@ export async function ingest(
   folder: string,
   isInternalAddress: IsInternalAddress,
   closeSignal: AbortSignal,
+  onWritten: OnWritten,
 ): Promise<void> {
   if ((await store.get('format')) !== FORMAT) await reindex(store, closeSignal);
   await ingestRejections(store, folder);
@@ -80,5 +82,6 @@ export async function ingest(
     for (const [journal, checkpoint] of Object.entries(checkpoints))
       writes.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
     await writeAll(store, writes);
+    await onWritten(store, writes);
   }
 }

@@ -5,7 +5,7 @@ import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { createChangeRow, type Row } from '#node/storage/trace/change-log.ts';
 import { FLOW } from './flow-copy.ts';
 import type { Change } from './trace-changes.ts';
-import { buildMessageWrites, type Write, writeAll } from './trace-keys.ts';
+import { buildMessageWrites, type OnWritten, type Write, writeAll } from './trace-keys.ts';
 import type { Store } from './trace-postings.ts';
 import { retainedSinceMs } from './trace-removal.ts';
 
@@ -23,7 +23,11 @@ export function isExpiredRow([key, value]: Row, beforeMs: number): boolean {
   return retainedSinceMs(JSON.parse(value)) < beforeMs;
 }
 
-export async function writeCopiedRows(store: Store, rows: readonly Row[]): Promise<void> {
+export async function writeCopiedRows(
+  store: Store,
+  rows: readonly Row[],
+  onWritten: OnWritten,
+): Promise<void> {
   const stored = await store.getMany(rows.map(([key]) => key));
   const messages = new Map<string, Change & { text: string }>();
   const writes: Write[] = [];
@@ -45,5 +49,7 @@ export async function writeCopiedRows(store: Store, rows: readonly Row[]): Promi
   if (changedKeys.length === 0) return;
   const [changeKey, changeValue] = await createChangeRow(store, changedKeys);
   const changeWrite: Write = { type: 'put', key: changeKey, value: changeValue };
-  await writeAll(store, [...writes, ...buildMessageWrites(messages), changeWrite], { sync: true });
+  const allWrites = [...writes, ...buildMessageWrites(messages), changeWrite];
+  await writeAll(store, allWrites, { sync: true });
+  await onWritten(store, allWrites);
 }

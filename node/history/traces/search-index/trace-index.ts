@@ -20,6 +20,7 @@ import { pruneChanges, type Row, type RowPage, readRowPage } from '#node/storage
 import { createJournalExpirer } from '#node/storage/trace/expire-journals.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase } from '#node/storage/trace/history-database.ts';
+import { CorrespondentIndex, findCorrespondence } from './correspondent-index.ts';
 import { pruneFlowHours, readFlowHours } from './flow-copy.ts';
 import { ingest, prefixRange } from './ingest-traces.ts';
 import { pruneRejections, type RejectionMatches, searchRejections } from './rejection-index.ts';
@@ -27,6 +28,7 @@ import { canFindRejections } from './rejections.ts';
 import { countRuleHits, listAdoptedSince, type RuleHitCount } from './rule-hits.ts';
 import { searchTraces, type TraceMatches } from './search-traces.ts';
 import { COPIED_TRACE_PREFIXES, writeCopiedRows } from './trace-copy.ts';
+import type { OnWritten } from './trace-keys.ts';
 import { type Store, sortDirection } from './trace-postings.ts';
 import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
 import type { TraceSearch } from './trace-search.ts';
@@ -44,6 +46,11 @@ export interface TraceIndex {
   /** The local records of these messages. Unknown messages are omitted. */
   parts(spoolIds: readonly string[]): Promise<readonly StoredParts[]>;
   ruleHits(sinceMs: number): Promise<{ hits: RuleHitCount[]; adopted: string[] }>;
+  /** Loaded on first use. Unlike the other queries, it does not wait for the journals' new lines after that. */
+  correspondents(): Promise<CorrespondentIndex>;
+  findCorrespondence(scope: string, address: string): Promise<string[]>;
+  /** Indexes the journals' new lines. */
+  catchUp(): Promise<void>;
   /** For a copy. */
   flowHours(sinceMs: number): Promise<FlowHours>;
   readRows(cursor: string): Promise<RowPage>;
@@ -70,8 +77,10 @@ export async function openTraceIndex(
   const { closeSignal } = database;
   const expireJournals = createJournalExpirer(folders.journals);
   const writeLock = new Lock();
+  let correspondents: CorrespondentIndex | null = null;
+  const onWritten: OnWritten = (store, writes) => correspondents?.follow(store, writes);
   const catchUp = coalesceRuns((store) =>
-    writeLock.run(() => ingest(store, folders.journals, isInternalAddress, closeSignal)),
+    writeLock.run(() => ingest(store, folders.journals, isInternalAddress, closeSignal, onWritten)),
   );
   const ingestInBackground = (): Promise<void> =>
     database.use(catchUp).catch((error: Error) => {
@@ -85,12 +94,17 @@ export async function openTraceIndex(
   const query = <T>(read: (store: Store) => Promise<T>): Promise<T> =>
     database.use((store) => catchUp(store).then(() => read(store)));
 
+  async function loadCorrespondents(store: Store): Promise<CorrespondentIndex> {
+    correspondents ??= await CorrespondentIndex.load(store, closeSignal);
+    return correspondents;
+  }
+
   async function deleteExpired(store: Store, expiry: TraceExpiry): Promise<void> {
     let next: string | null = '';
     while (next !== null) {
       closeSignal.throwIfAborted();
       const after: string = next;
-      next = await writeLock.run(() => expireMessages(store, expiry, after));
+      next = await writeLock.run(() => expireMessages(store, expiry, after, onWritten));
     }
     await pruneRejections(store, expiry.beforeMs);
     await pruneFlowHours(store, expiry.nowMs);
@@ -110,12 +124,17 @@ export async function openTraceIndex(
         hits: await countRuleHits(store, sinceMs),
         adopted: await listAdoptedSince(store, sinceMs),
       })),
+    correspondents: async () =>
+      correspondents ?? query((store) => writeLock.run(() => loadCorrespondents(store))),
+    findCorrespondence: (scope, address) => query((store) => findCorrespondence(store, scope, address)),
+    catchUp: () => database.use(catchUp),
     flowHours: (sinceMs) => database.use((store) => readFlowHours(store, sinceMs)),
     readRows: (cursor) => query((store) => readRowPage(store, COPIED_TRACE_PREFIXES, cursor)),
-    writeRows: (rows) => query((store) => writeLock.run(() => writeCopiedRows(store, rows))),
+    writeRows: (rows) => query((store) => writeLock.run(() => writeCopiedRows(store, rows, onWritten))),
     async scrub(scrubber) {
       await database.use(catchUp); // The keys of another format would not be scrubbed.
       await database.rewrite(() => withoutErased(scrubber));
+      correspondents = null;
     },
     async expire(expiry) {
       await query((store) => deleteExpired(store, expiry));

@@ -10,6 +10,9 @@ import { NO_VALUE, type Store } from './trace-postings.ts';
 
 export type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
 
+/** Called after a batch has been written. */
+export type OnWritten = (store: Store, writes: readonly Write[]) => Promise<void> | undefined;
+
 export function indexKeys(
   parts: MessageRecords,
   spoolId: string,

@@ -7,7 +7,14 @@ import { withoutDeletedKeys } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { type EditRows, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { deleteUnusedAddresses } from './address-list.ts';
-import { collectAddressKeys, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
+import {
+  collectAddressKeys,
+  indexKeys,
+  type OnWritten,
+  storedIndexKeys,
+  type Write,
+  writeAll,
+} from './trace-keys.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
 
 const EXPIRE_BATCH_SIZE = 256;
@@ -43,6 +50,7 @@ export async function expireMessages(
   store: Store,
   { beforeMs, pendingSpoolIds }: TraceExpiry,
   after: string,
+  onWritten: OnWritten,
 ): Promise<string | null> {
   const range = { gt: `time!${after}`, lt: `time!${formatTimeKey(beforeMs)}`, limit: EXPIRE_BATCH_SIZE };
   const timeKeys = (await store.keys(range).all()).map((key) => key.slice('time!'.length));
@@ -57,10 +65,9 @@ export async function expireMessages(
     return [`time!${timeKey}`, `mail!${spoolId}`, ...indexKeys(parts, spoolId)];
   });
   await recordDeletion(store, oldestMs);
-  await writeAll(
-    store,
-    keys.map((key): Write => ({ type: 'del', key })),
-  );
+  const writes = keys.map((key): Write => ({ type: 'del', key }));
+  await writeAll(store, writes);
+  await onWritten(store, writes);
   await deleteUnusedAddresses(store, collectAddressKeys(keys));
   return timeKeys.at(-1) ?? null;
 }

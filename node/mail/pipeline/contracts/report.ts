@@ -72,6 +72,10 @@ export interface MessageReport {
   readonly spoolId: string;
   readonly messageId: string;
   readonly sender: string | null;
+  /** The internal author; null if there is none. Absent if the pipeline did not complete. */
+  readonly author?: string | null;
+  /** A program has sent it in response to another message. */
+  readonly isAutomatic?: true | undefined;
   readonly sizeBytes: number;
   /** Where the message came from; absent if the pipeline did not complete. */
   readonly zone?: Zone;

@@ -22,11 +22,13 @@ export async function withCorrespondentFacts<Mail extends ClassifiedMail>(
     return isNeeded && recipient && !recipient.isOurs && !recipient.correspondent ? [recipient] : [];
   });
   if (recipients.length === 0) return message;
+  const { visibleExternal = [] } = facts;
   const response = await callMain('correspondents', {
     organisation: facts.ruleSetRef.organisation,
     author: message.facts.author,
     recipients: recipients.map(({ address }) => address),
-    listDigest: facts.visibleExternal && digestList(facts.visibleExternal),
+    // A single address is no list, and an unknown list costs a query of the other gateways.
+    listDigest: visibleExternal.length > 1 ? digestList(visibleExternal) : undefined,
   });
   if (response === null) return message;
   const isListConfirmed = response.isListConfirmed || undefined;

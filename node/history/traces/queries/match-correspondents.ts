@@ -1,0 +1,50 @@
+/** Serves the query `correspondents` from the histories on this gateway. */
+
+import { buildTrace } from '#node/history/traces/model/build-trace.ts';
+import { listCorrespondentTerms, toScope } from '#node/history/traces/model/correspondent-terms.ts';
+import { mergeParts } from '#node/history/traces/model/trace-parts.ts';
+import { NO_PARTS } from '#node/history/traces/model/trace-records.ts';
+import type { TraceIndex } from '#node/history/traces/search-index/trace-index.ts';
+import type { CorrespondentMatches, CorrespondentsQuery } from './trace-query.ts';
+
+export async function matchCorrespondents(
+  own: TraceIndex,
+  replicas: readonly TraceIndex[],
+  { organisation, isDemo, author, recipients, listDigest }: CorrespondentsQuery,
+): Promise<CorrespondentMatches> {
+  const indexes = [own, ...replicas];
+  const scope = toScope(organisation, isDemo);
+  const histories = await Promise.all(indexes.map((index) => index.correspondents()));
+  const addressSets = histories.map((history) => history.getAddresses(scope));
+  const isListed = (address: string): boolean => addressSets.some((addresses) => addresses.has(address));
+  const isListConfirmed = (): boolean =>
+    !!listDigest && !!author && histories.some((history) => history.hasList(scope, listDigest, author));
+  // Indexing on every lookup would store each message in transit several times.
+  if (!recipients.every(isListed) || (listDigest && !isListConfirmed())) await own.catchUp();
+
+  const matches: CorrespondentMatches['matches'] = [];
+  for (const address of recipients) {
+    const isInDoubt = histories.some((history) => history.hasBounce(address));
+    const isKnown = isListed(address) && (!isInDoubt || (await isKnownTogether(indexes, scope, address)));
+    matches.push(
+      isKnown ? [{ isKnown }] : addressSets.map((addresses) => addresses.compare(address, author)),
+    );
+  }
+  return { matches, isListConfirmed: isListConfirmed() };
+}
+
+/** One gateway may have delivered a message, and another received its bounce. */
+async function isKnownTogether(
+  indexes: readonly TraceIndex[],
+  scope: string,
+  address: string,
+): Promise<boolean> {
+  const spoolIds = await Promise.all(indexes.map((index) => index.findCorrespondence(scope, address)));
+  const stored = await Promise.all(indexes.map((index) => index.parts(spoolIds.flat())));
+  return [...Map.groupBy(stored.flat(), ({ spoolId }) => spoolId)].some(([spoolId, records]) => {
+    const merged = records.map(({ parts }) => parts).reduce(mergeParts, NO_PARTS);
+    return [...listCorrespondentTerms(merged, buildTrace(spoolId, merged))].some(
+      ({ kind, subject }) => kind === 'address' && subject.toLowerCase() === address,
+    );
+  });
+}

@@ -1,0 +1,326 @@
+/** The index of correspondents, from the journals to the lookup of the recipient checks. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { ClassicLevel } from 'classic-level';
+import pino from 'pino';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { reason } from '#domain/policy/reasons.ts';
+import { derivePseudonym } from '#domain/users/erasure/pseudonym.ts';
+import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import {
+  type CorrespondentPorts,
+  createCorrespondentFinder,
+} from '#node/history/traces/lookups/find-correspondents.ts';
+import { type LocalTraces, openLocalTraces } from '#node/history/traces/queries/local-traces.ts';
+import { traceQuerySchema } from '#node/history/traces/queries/trace-query.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import type { CorrespondentsRequest } from '#node/storage/trace/deliveries.ts';
+import { buildLateBounceRecords } from '#node/storage/trace/late-bounce-records.ts';
+import { journals } from '#test/support/node/history/trace-fixture.ts';
+import { append, isOurs } from '#test/support/node/history/tracked-messages.ts';
+
+const ANNA = 'anna@example.org';
+const BEN = 'ben@example.org';
+const MIA = 'mia.lopez@client.example';
+const TYPO = 'mia.lpoez@client.example';
+const KNOWN = { isKnown: true };
+const UNKNOWN = { isKnown: false };
+const CORRECTED = { isKnown: false, lookAlike: { suggestion: MIA } };
+const log = pino({ level: 'silent' });
+
+interface Message {
+  readonly to?: string;
+  readonly atMs?: number;
+  /** Of `send`; null if it has done nothing yet. */
+  readonly event?: string | null;
+  /** Fields of the decision, and of its recipient. */
+  readonly decided?: object;
+  readonly recipient?: object;
+}
+
+async function startGateway(t: TestContext) {
+  const root = mkdtempSync(join(tmpdir(), 'sealgate-correspondents-'));
+  const layout = dataLayout(root);
+  mkdirSync(layout.trace, { recursive: true });
+  const open = () => openLocalTraces(layout, log, {} as never, isOurs);
+  let traces = await open();
+  t.after(async () => {
+    await traces.close();
+    rmSync(root, { recursive: true });
+  });
+  const write = (journal: string, record: object): void => append(layout.trace, journal, record);
+  function writeAttempt(traceId: string, queueId: string, event: string, to = MIA, atMs = Date.now()): void {
+    write('send', { traceId, queueId, atMs, event, recipients: [to], nextHop: 'mx', reply: '', tls: null });
+  }
+  const find = (request: Partial<CorrespondentsRequest>, ports: Partial<CorrespondentPorts> = {}) =>
+    createCorrespondentFinder({
+      traces,
+      gateways: { queryAll: async () => [] },
+      peerProxy: { trace: async () => null },
+      hasCurrentCopy: () => false,
+      listOwnDomains: () => ['example.org'],
+      isDemo: false,
+      log,
+      ...ports,
+    })({ organisation: FIRST_ORGANISATION, author: ANNA, recipients: [], ...request });
+  return {
+    layout,
+    traces: () => traces,
+    write,
+    writeAttempt,
+    find,
+    check: async (
+      address = MIA,
+      request: Partial<CorrespondentsRequest> = {},
+      ports: Partial<CorrespondentPorts> = {},
+    ) => (await find({ recipients: [address], ...request }, ports))?.recipients[0],
+    send({ to = MIA, atMs = Date.now(), event = 'delivered', decided, recipient }: Message = {}): string {
+      const spoolId = newSpoolId('gw-1', 1, atMs);
+      const outcome = {
+        recipient: to,
+        rule: null,
+        ruleBook: { organisation: FIRST_ORGANISATION, position: '1' },
+        reasons: [],
+        reasonCodes: [reason('step.direction.outgoing')],
+        end: 'delivered',
+        why: '',
+        copies: [{ queueId: `${spoolId}.0`, deliverTo: to, protection: 'untouched' }],
+        ...recipient,
+      };
+      write('protect', {
+        ...journals.protect[0],
+        atMs,
+        spoolId,
+        author: ANNA,
+        recipients: [outcome],
+        ...decided,
+      });
+      if (event) writeAttempt(spoolId, `${spoolId}.0`, event, to, atMs);
+      return spoolId;
+    },
+    async bounceLate(spoolId: string): Promise<void> {
+      const bounced = { spoolId, outsideSource: undefined, recipients: [{ address: MIA, status: '5.1.1' }] };
+      for (const record of buildLateBounceRecords(bounced, Date.now())) write('protect', record);
+      await traces.handleQuery({ ask: 'parts', spoolIds: [] });
+    },
+    async restart(whileStopped: () => unknown): Promise<void> {
+      await traces.close();
+      await whileStopped();
+      traces = await open();
+    },
+  };
+}
+
+async function copyHistory(from: LocalTraces, to: LocalTraces): Promise<void> {
+  await to.writeRows('gw-2', (await from.readRows(null, '')).rows);
+}
+
+/** A cluster with one other gateway. */
+const withPeer = (
+  trace: CorrespondentPorts['peerProxy']['trace'],
+  isOutdated = false,
+): Partial<CorrespondentPorts> => ({
+  gateways: {
+    queryAll: async (query) => [{ node: 'gw-2', name: '', response: await query('gw-2', isOutdated) }],
+  },
+  peerProxy: { trace },
+});
+
+it('knows an address as soon as it has been delivered to, in any case, and suggests it only to its author', async (t) => {
+  const gateway = await startGateway(t);
+  assert.deepEqual(await gateway.check(), UNKNOWN);
+  gateway.send({ to: 'Mia.Lopez@client.example' });
+  const found = await gateway.find({ recipients: [TYPO, 'MIA.lopez@client.example', TYPO] });
+  assert.deepEqual(found?.recipients, [CORRECTED, KNOWN, CORRECTED]);
+  assert.deepEqual(await gateway.check(TYPO, { author: BEN }), { isKnown: false, lookAlike: {} });
+});
+
+for (const [kind, message] of Object.entries<Message>({
+  'a queued message': { event: null },
+  'a deferred message': { event: 'deferred' },
+  'a bounced message': { event: 'bounced' },
+  'a confirmed message that has bounced': { event: 'bounced', recipient: { isConfirmed: true } },
+  'a quarantined message': { event: null, recipient: { end: 'hold', copies: [] } },
+  'an automatic reply': { decided: { isAutomatic: true } },
+  "a mailbox's redirect": { decided: { author: null } },
+  'a message from outside': { recipient: { reasonCodes: [reason('step.direction.relay')] } },
+  'a message in demo mode': { decided: { isDemo: true } },
+  "another organisation's message": { recipient: { ruleBook: { organisation: 'other', position: '1' } } },
+  'a message of release 1.0.0 without a sender': { decided: { author: undefined, sender: null } },
+  'a redirect of release 1.0.0': {
+    decided: { author: undefined, sender: 'SRS0=x=y=a.example=b@example.org' },
+  },
+}))
+  it(`learns nothing from ${kind}`, async (t) => {
+    const gateway = await startGateway(t);
+    gateway.send(message);
+    assert.deepEqual((await gateway.find({ recipients: [MIA, TYPO] }))?.recipients, [UNKNOWN, UNKNOWN]);
+  });
+
+it('does not know the sender of an unsolicited message', async (t) => {
+  const gateway = await startGateway(t);
+  const recipient = { reasonCodes: [reason('step.direction.incoming')] };
+  gateway.send({ to: ANNA, decided: { sender: MIA, author: null }, recipient });
+  assert.deepEqual(await gateway.check(), UNKNOWN);
+});
+
+it('keeps the correspondents of each organisation, and of demo mode, to themselves', async (t) => {
+  const gateway = await startGateway(t);
+  gateway.send({
+    decided: { isDemo: true },
+    recipient: { ruleBook: { organisation: 'other', position: '1' } },
+  });
+  assert.deepEqual(await gateway.check(MIA, { organisation: 'other' }, { isDemo: true }), KNOWN);
+  assert.deepEqual(await gateway.check(MIA, {}, { isDemo: true }), UNKNOWN);
+});
+
+it('knows a confirmed address before its delivery, and a confirmed list for its author only', async (t) => {
+  const gateway = await startGateway(t);
+  gateway.send({ event: null, recipient: { isConfirmed: true, confirmedList: 'Digest' } });
+  assert.deepEqual(await gateway.find({ recipients: [MIA], listDigest: 'Digest' }), {
+    recipients: [KNOWN],
+    isListConfirmed: true,
+  });
+  for (const request of [{ listDigest: 'another' }, { listDigest: 'Digest', author: BEN }])
+    assert.equal((await gateway.find(request))?.isListConfirmed, false);
+});
+
+it('knows the recipient of a webmail message whose notification has bounced only once it has been read', async (t) => {
+  const gateway = await startGateway(t);
+  const copies = [{ queueId: 'copy', deliverTo: MIA, protection: 'webmail' }];
+  const notices = [{ purpose: 'notification', queueId: 'notice', to: MIA }];
+  const spoolId = gateway.send({ event: null, recipient: { copies, notices } });
+  gateway.writeAttempt(spoolId, 'copy', 'delivered');
+  gateway.writeAttempt(spoolId, 'notice', 'bounced');
+  assert.deepEqual(await gateway.check(), UNKNOWN);
+  gateway.write('protect', { event: 'mailbox', act: 'read', atMs: Date.now(), spoolId, recipient: MIA });
+  assert.deepEqual(await gateway.check(), KNOWN);
+});
+
+it('forgets an address when its last delivery bounces later', async (t) => {
+  const gateway = await startGateway(t);
+  const first = gateway.send();
+  const second = gateway.send();
+  assert.deepEqual(await gateway.check(), KNOWN);
+  await gateway.bounceLate(first);
+  assert.deepEqual(await gateway.check(), KNOWN);
+  await gateway.bounceLate(second);
+  assert.deepEqual((await gateway.find({ recipients: [MIA, TYPO] }))?.recipients, [UNKNOWN, UNKNOWN]);
+});
+
+it('forgets an address when its last trace expires', async (t) => {
+  const gateway = await startGateway(t);
+  const nowMs = Date.now();
+  const expire = (days: number) =>
+    gateway
+      .traces()
+      .expire({ nowMs, beforeMs: nowMs - days * DAY_MS, pendingSpoolIds: new Set(), freeBytesMin: 0 });
+  for (const days of [30, 10]) gateway.send({ atMs: nowMs - days * DAY_MS });
+  assert.deepEqual(await gateway.check(), KNOWN);
+  await expire(20);
+  assert.deepEqual(await gateway.check(), KNOWN);
+  await expire(5);
+  assert.deepEqual(await gateway.check(), UNKNOWN);
+});
+
+for (const [erased, expected] of [
+  [MIA, [UNKNOWN, UNKNOWN]],
+  [ANNA, [KNOWN, { isKnown: false, lookAlike: {} }]],
+] as const)
+  it(`follows the erasure of ${erased}`, async (t) => {
+    const gateway = await startGateway(t);
+    const request = { recipients: [MIA, TYPO], listDigest: 'digest' };
+    gateway.send({ recipient: { confirmedList: 'digest' } });
+    assert.deepEqual(await gateway.find(request), { recipients: [KNOWN, CORRECTED], isListConfirmed: true });
+    await gateway
+      .traces()
+      .scrub(createRecordScrubber([{ ...derivePseudonym(erased, 'seed'), untilMs: Date.now() }]));
+    assert.deepEqual(await gateway.find(request), { recipients: expected, isListConfirmed: false });
+  });
+
+it('knows the correspondents in an index of release 1.0.0, whose journals have rotated', async (t) => {
+  const gateway = await startGateway(t);
+  gateway.send({ decided: { author: undefined, sender: ANNA } });
+  await gateway.check();
+  await gateway.restart(async () => {
+    for (const journal of ['protect', 'send']) rmSync(join(gateway.layout.trace, `${journal}.jsonl`));
+    const store = new ClassicLevel(gateway.layout.traceIndex);
+    await store.clear({ gt: 'term!correspondent!', lt: 'term!correspondent"' });
+    await store.put('format', '4');
+    await store.close();
+  });
+  assert.deepEqual(await gateway.check(TYPO), CORRECTED);
+});
+
+it('reads the terms after a restart, and not the messages', async (t) => {
+  const gateway = await startGateway(t);
+  const recipients = Array.from({ length: 1200 }, (_, n) => `client-${n}@client.example`);
+  for (const to of recipients) gateway.send({ to });
+  await gateway.check();
+  await gateway.restart(async () => {
+    const store = new ClassicLevel(gateway.layout.traceIndex);
+    await store.clear({ gt: 'mail!', lt: 'mail"' });
+    await store.close();
+  });
+  assert.deepEqual(
+    (await gateway.find({ recipients }))?.recipients,
+    recipients.map(() => KNOWN),
+  );
+});
+
+it('reports an index that cannot be read as unavailable', async (t) => {
+  const gateway = await startGateway(t);
+  await gateway.traces().close();
+  assert.equal(await gateway.find({ recipients: [MIA] }), null);
+});
+
+it("follows a copy of another gateway's history, and a bounce that arrives here for a delivery there", async (t) => {
+  const here = await startGateway(t);
+  const there = await startGateway(t);
+  const ports = { ...withPeer(() => assert.fail('the copy is current')), hasCurrentCopy: () => true };
+  there.send({ to: 'otto@other.example' });
+  await copyHistory(there.traces(), here.traces());
+  assert.deepEqual(await here.check(MIA, {}, ports), UNKNOWN);
+  const spoolId = there.send();
+  await copyHistory(there.traces(), here.traces());
+  assert.deepEqual((await here.find({ recipients: [MIA, TYPO] }, ports))?.recipients, [KNOWN, CORRECTED]);
+  await here.bounceLate(spoolId);
+  assert.deepEqual(await here.check(MIA, {}, ports), UNKNOWN);
+  there.send();
+  await copyHistory(there.traces(), here.traces());
+  assert.deepEqual(await here.check(MIA, {}, ports), KNOWN);
+});
+
+it('asks a gateway whose history is not here, about the unknown recipients only', async (t) => {
+  const here = await startGateway(t);
+  const there = await startGateway(t);
+  const strangers = Array.from({ length: 120 }, (_, n) => `stranger-${n}@other.example`);
+  here.send({ to: 'local@third.example' });
+  there.send({ recipient: { confirmedList: 'digest' } });
+  const ports = withPeer(async (_node, query) => {
+    assert.doesNotMatch(query, /local@/);
+    return JSON.stringify(await there.traces().handleQuery(traceQuerySchema.parse(JSON.parse(query))));
+  });
+  await there.check();
+  const recipients = ['local@third.example', ...strangers, MIA, TYPO];
+  assert.deepEqual(await here.find({ recipients, listDigest: 'digest' }, ports), {
+    recipients: [KNOWN, ...strangers.map(() => UNKNOWN), KNOWN, CORRECTED],
+    isListConfirmed: true,
+  });
+});
+
+it('responds without a gateway that hangs, fails or is outdated', async (t) => {
+  const gateway = await startGateway(t);
+  gateway.send();
+  for (const ports of [
+    withPeer(() => new Promise(() => {})),
+    withPeer(async () => null),
+    withPeer(() => assert.fail('it would not understand the query'), true),
+  ])
+    assert.deepEqual(await gateway.check(TYPO, {}, ports), CORRECTED);
+});
