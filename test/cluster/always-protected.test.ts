@@ -7,11 +7,14 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { seededRandom } from '#test/support/fault/seeded-random.ts';
+import { freePort } from '#test/support/free-port.ts';
 import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { decodeParts, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { answerQuestion, listQuestionPaths } from '#test/support/gateway/sender-questions.ts';
 import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
 
 const SEED = Number(process.env.SEALGATE_SEED ?? 1);
@@ -27,6 +30,13 @@ const HIDING_RULE = {
     { actions: [{ do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender', headers: 'hidden' }] },
   ],
 };
+/** The other steps use numbered addresses, which look alike too. */
+const QUESTION_RULE = {
+  name: 'Check recipients',
+  when: { all: [{ header: { name: 'X-Check', matches: 'yes' } }, { lookAlike: true }] },
+  passes: [{ actions: [{ do: 'askSender' }] }],
+};
+const MISTYPED = 'gmial.com';
 /** `%` stands for the hidden subject. */
 const FOLLOW_UPS = [
   'Recall: %',
@@ -67,14 +77,30 @@ const keyExpiries = new Map<string, number>();
 const sent: Sent[] = [];
 const hiddenSubjects: { name: string; subject: string }[] = [];
 const hiddenMessages: { secret: string; messageId: string; mayBounce: boolean }[] = [];
+const questions: { secret: string; to: string; answer?: 'send' | 'discard' }[] = [];
+let webmailPorts: number[];
 const openedPdfs = new Set<Buffer>();
 const history: string[] = [];
 
 before(async () => {
-  pair = await handoverPair();
+  webmailPorts = [await freePort(), await freePort()];
+  const withWebmail = async (port: number) => ({
+    webmail: { builtIn: true, address: '127.0.0.1', port, linkPort: await freePort(), freeBytesMin: 0 },
+  });
+  pair = await handoverPair(await withWebmail(webmailPorts[0]), await withWebmail(webmailPorts[1]));
+  await succeeds(
+    cli(
+      pair.cluster.first.settingsFile,
+      'webmail',
+      'set-policy',
+      'url=https://mail.example.org/',
+      '--reason',
+      'test',
+    ),
+  );
   for (const name of ['where-possible', 'everything-or-pdf']) {
     const template = await pair.template(name);
-    ruleSets[name] = { ...template, rules: [HIDING_RULE, ...template.rules] };
+    ruleSets[name] = { ...template, rules: [QUESTION_RULE, HIDING_RULE, ...template.rules] };
   }
   await pair.publish(ruleSets[activeRuleSet]!);
   await pair.synchronise();
@@ -200,6 +226,42 @@ const STEPS = {
     await waitForConversationCopies();
     return sendHidden(pick(FOLLOW_UPS).replace('%', pick(hiddenSubjects).subject));
   },
+  /** One recipient is mistyped, and the other gets the message at once. */
+  async ask() {
+    const to = `${'typo'.repeat(questions.length + 1)}@${MISTYPED}`;
+    const patient = pick(PATIENTS);
+    const options = { subject: '[secure] Results', headers: 'X-Check: yes\r\n' };
+    const message = await pair.send(pick(pair.cluster.gateways), [to, patient], options);
+    await pair.processed();
+    const references = [message.messageId];
+    sent.push({ ...message, to: [patient], references, isConfidential: true, protectedFor: [patient] });
+    questions.push({ secret: message.secret, to });
+    return `${message.secret} to ${to},${patient}`;
+  },
+  /** Answers the round's two questions, each on either gateway, and then contradicts that on the other. */
+  async answer() {
+    pair.deferred.delete(INSIDE);
+    const answers = shuffle(['send', 'discard'] as const);
+    for (const [i, question] of questions.filter(({ answer }) => !answer).entries()) {
+      const findPath = () =>
+        pair
+          .mails(ALICE)
+          .filter(
+            (mail) =>
+              readableText(mail).includes(`\n${question.to}`) ||
+              readableText(mail).includes(` ${question.to}`),
+          )
+          .flatMap(({ text }) => listQuestionPaths(text))[0];
+      await pair.eventually(() => findPath() !== undefined, withHistory(`not asked about ${question.to}`));
+      question.answer = answers[i];
+      const [first, second] = shuffle(webmailPorts).map((port) => `http://127.0.0.1:${port}${findPath()}`);
+      const give = (url: string, answer) =>
+        pair.eventually(() => answerQuestion(url, answer).then(Boolean, () => false), 'no answer page');
+      await give(first, answers[i]);
+      await give(second, answers[1 - i]);
+    }
+    return answers.join();
+  },
   async changeRules() {
     activeRuleSet =
       activeRuleSet === 'where-possible' ? pick(['none', 'none', 'everything-or-pdf']) : 'where-possible';
@@ -248,6 +310,12 @@ const STEPS = {
         );
       }
     }
+    for (const { to, answer } of questions.filter(({ answer }) => answer)) {
+      const isSettled = async () =>
+        (answer === 'discard' || pair.mails(to).some((mail) => mail.recipients.includes(to))) &&
+        !(await pair.quarantine()).some(({ recipients }) => recipients.includes(to));
+      await pair.eventually(isSettled, withHistory(`the answer about ${to} is lost`));
+    }
     for (const { messageId, secret, mayBounce } of hiddenMessages)
       await pair.eventually(
         () => mayBounce || pair.mails(OUTSIDE).some(({ text }) => text.includes(messageId)),
@@ -269,6 +337,11 @@ async function handOver(act: HandoverPair['drain']) {
 const withHistory = (problem: string) => `seed ${SEED}: ${problem}\n${history.join('\n')}`;
 
 async function checkInvariants() {
+  for (const { secret, to, answer } of questions)
+    for (const mail of pair.mails(MISTYPED).filter(({ recipients }) => recipients.includes(to))) {
+      assert.equal(answer, 'send', withHistory(`${to} got a message without a confirmation`));
+      assert.ok(!readableText(mail).includes(secret), withHistory(`${secret} left readable for ${to}`));
+    }
   for (const mail of pair.mails(OUTSIDE)) {
     const text = readableText(mail);
     const message = sent.findLast(({ secret }) => text.includes(secret));
@@ -308,6 +381,8 @@ function* sequence(): Generator<keyof typeof STEPS> {
       'send',
       'send',
       'sendWithReset',
+      'ask',
+      'ask',
       'reply',
       'forward',
       'repeatSubject',
@@ -316,6 +391,7 @@ function* sequence(): Generator<keyof typeof STEPS> {
     ] as const);
     if (random() < 0.8) yield 'changeRules';
     yield* shuffle([round % 3 === 1 ? 'kill' : 'drain', 'reply', 'send', 'repeatSubject'] as const);
+    yield 'answer';
     if (random() < 0.6) yield 'deliver';
   }
   yield 'deliver';

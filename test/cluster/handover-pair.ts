@@ -26,8 +26,8 @@ export const readableText = (mail: CapturedMail): string =>
 
 export type HandoverPair = Awaited<ReturnType<typeof handoverPair>>;
 
-/** `firstSettings` are for the first gateway only. */
-export async function handoverPair(firstSettings = {}) {
+/** `firstSettings` and `secondSettings` are for one gateway only. */
+export async function handoverPair(firstSettings = {}, secondSettings = {}) {
   /** Addresses and domains. */
   const deferred = new Set<string>();
   const rejected = new Set<string>();
@@ -164,7 +164,7 @@ export async function handoverPair(firstSettings = {}) {
   };
   try {
     await cluster.init();
-    await cluster.join('gateway');
+    await cluster.join('gateway', cluster.first, secondSettings);
     await addDomain(cluster.first, 'example.org');
     for (const member of cluster.gateways) await cluster.waitUntilHealthy(member);
     await synchronise();
