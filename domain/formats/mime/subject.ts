@@ -39,6 +39,8 @@ export function findConfirmationCodes(subject: string): string[] {
   return [...subject.matchAll(CONFIRMATION)].map((match) => match[1]!);
 }
 
+export const withoutConfirmationCodes = (subject: string): string => subject.replace(CONFIRMATION, '');
+
 /** Text in square brackets, which may be a list of words or carry a value. */
 const BRACKETED = /[[［]([^[\]［］]{1,200})[\]］]/gu;
 /** An opening square bracket whose text ends at another, or never. A password can contain one: `[pw:ab[c]`. */
@@ -68,7 +70,7 @@ export function findCommandCandidates(subject: string): string[] {
   const halfBraced = subject.normalize('NFC').replace(COMMAND, ' ').matchAll(HALF_BRACED);
   const halfBracketed = subject.normalize('NFC').replace(BRACKETED, '|').matchAll(HALF_BRACKETED);
   return [
-    ...wordsInBraces(subject.replace(CONFIRMATION, '')),
+    ...wordsInBraces(withoutConfirmationCodes(subject)),
     ...[...subject.matchAll(BRACKETED)].flatMap(([, text = '']) => [
       ...new Set([bracketedWord(text), ...text.split(',').map(itemWord)]),
     ]),

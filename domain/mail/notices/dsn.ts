@@ -23,7 +23,7 @@ import {
 } from '#domain/formats/mime/header.ts';
 import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
-import { decodeSubject } from '#domain/formats/mime/subject.ts';
+import { decodeSubject, withoutConfirmationCodes } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, isAscii, latin1Text, utf8Bytes } from '#domain/formats/mime/text.ts';
 import type { BrowserLocale } from '#domain/formats/smtp/envelope.ts';
 import type { Language } from '#domain/kernel/language.ts';
@@ -151,7 +151,7 @@ function detectTransferEncoding(content: Uint8Array): '7bit' | '8bit' | null {
 /** Empty if the report must not disclose the subject, or if encryption has hidden it. */
 function quotableSubject({ original, wasDecrypted }: DsnInput): string {
   if (original === null || wasDecrypted) return '';
-  const subject = toSingleLine(decodeSubject(original), SUBJECT_CHARACTERS_MAX);
+  const subject = toSingleLine(withoutConfirmationCodes(decodeSubject(original)), SUBJECT_CHARACTERS_MAX);
   return subject === HIDDEN_SUBJECT ? '' : subject;
 }
 

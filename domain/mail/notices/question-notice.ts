@@ -5,6 +5,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import type { NoticeButton, NoticeContent } from '#domain/partners/notices/notice-content.ts';
 import type { SenderQuestion } from '#domain/policy/questions.ts';
+import { formatConfirmCommand } from '../confirmation-code.ts';
 import { splitAtDifference } from './address-difference.ts';
 import { describeDoubt, formatQuestion, questionTexts } from './question-texts.ts';
 
@@ -57,7 +58,7 @@ export function explainUnconfirmed(
     t(`bounce.correct.${question.topic}`),
     code === undefined
       ? t(`bounce.askAgain.${question.topic}`)
-      : t(`bounce.confirm.${question.topic}`, { command: `{confirm:${code}}` }),
+      : t(`bounce.confirm.${question.topic}`, { command: formatConfirmCommand(code) }),
   ].join(' ');
 }
 

@@ -1,4 +1,4 @@
-/** The header field of the Encrypt button and of the preview, from the spool to the outgoing copies. */
+/** The header fields of the Encrypt button, the preview and confirmations, from the spool to the outgoing copies. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -168,6 +168,24 @@ describe('the Encrypt button', () => {
     await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, CATCH_ALL] });
     const { mails } = await stage.send(buildMessage('yes'), [colleague]);
     assert.deepEqual(await sendAndClassify(mails[0]!.bytes.toString(), [bob]), ['encrypted']);
+  });
+});
+
+describe('confirmation codes', () => {
+  const subject = '{confirm:2ABCDEFG} Offer';
+  const confirming = buildMessage([], subject, `Thread-Topic: ${subject}\nX-Sealgate-Confirm: 3ABCDEFG\n`);
+
+  it('are removed outside and inside the encryption, under the rule "nothing", and from incoming mail', async () => {
+    await stage.publish({ commands: COMMANDS, rules: [rule('Bob', { recipient: bob }, ENCRYPT), CATCH_ALL] });
+    const outgoing = await stage.send(confirming, [bob, carol]);
+    const incoming = await stage.send(confirming.replace(alice, bob), [alice], bob, 'outside');
+    const copies = [...outgoing.mails, ...incoming.mails];
+    const encrypted = copies.find(({ to }) => to === bob)!.bytes;
+    const decrypted = partner.run(['cms', '-decrypt', '-inkey', 'key.pem'], encrypted);
+    assert.equal(copies.length, 3);
+    assert.ok(decrypted.includes(SECRET));
+    for (const bytes of [...copies.map((copy) => copy.bytes), decrypted])
+      assert.doesNotMatch(bytes.toString(), /confirm|ABCDEFG/i);
   });
 });
 
