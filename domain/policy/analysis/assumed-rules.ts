@@ -29,6 +29,9 @@ const KNOWN_KINDS: ReadonlySet<string> = new Set([
   'subjectContains',
   'command',
   'protectedConversation',
+  'firstContact',
+  'lookAlike',
+  'visibleRecipientsOver',
   // A message that a user writes in a mail client, and does not protect there, matches none of these.
   'nullSender',
   'isBounce',
@@ -57,6 +60,8 @@ export interface AssumedRules {
   readonly ordinary: CompiledRuleSet;
   /** The "open" rules, which test an unknown fact, each assuming that the fact has the value that makes it match. */
   readonly openRules: readonly CompiledRule[];
+  /** Like `ordinary`, but unknown facts make the rules that ask the sender match. Absent if none of those tests one. */
+  readonly asking?: CompiledRuleSet | undefined;
   readonly lists: NamedLists;
 }
 
@@ -66,22 +71,26 @@ export function getAssumedRules(ruleSet: CompiledRuleSet): AssumedRules {
   return memoised(cache, ruleSet, () => assumeRules(ruleSet));
 }
 
-function assumeRules({ source, rules }: CompiledRuleSet): AssumedRules {
+function assumeRules({ source, rules, questions }: CompiledRuleSet): AssumedRules {
   const compile = ({ favoursMatch }: { favoursMatch: boolean }): CompiledRuleSet =>
     compileRuleSet({
       ...source,
-      rules: rules.map(({ rule }) => ({
+      rules: [...rules, ...questions].map(({ rule }) => ({
         ...rule,
         when: assume(withOverriddenExemptions(rule.when), favoursMatch),
       })),
     });
-  const openRules = compile({ favoursMatch: true }).rules.flatMap((assumed, index) => {
+  const favoured = compile({ favoursMatch: true });
+  const openRules = favoured.rules.flatMap((assumed, index) => {
     const { rule } = rules[index]!;
     if (!flattenConditions(rule.when).some(isUnknown)) return [];
     // A label, for example, still asks for protection, so its rule is combined with the next one.
     return requestConditions(rule, source).some(isUnknown) ? { ...assumed, requests: [() => true] } : assumed;
   });
-  return { ordinary: compile({ favoursMatch: false }), openRules, lists: compileDefinitions(source).lists };
+  const ordinary = compile({ favoursMatch: false });
+  const hasOpenQuestion = questions.some(({ rule }) => flattenConditions(rule.when).some(isUnknown));
+  const asking = hasOpenQuestion ? { ...ordinary, questions: favoured.questions } : undefined;
+  return { ordinary, openRules, asking, lists: compileDefinitions(source).lists };
 }
 
 /** The open rules that may apply to one of these external addresses. */
@@ -96,9 +105,9 @@ export const findOpenRules = (
     ),
   );
 
-/** The ordinary rule set, with one of the open rules in the place of its counterpart. */
-export const withOpenRule = ({ ordinary }: AssumedRules, rule: CompiledRule): CompiledRuleSet => ({
-  ...ordinary,
+/** The ordinary rule set, with one of the open rules in the place of its counterpart. It asks the sender whenever it may. */
+export const withOpenRule = ({ ordinary, asking }: AssumedRules, rule: CompiledRule): CompiledRuleSet => ({
+  ...(asking ?? ordinary),
   rules: ordinary.rules.with(rule.position, rule),
   testsRequests: ordinary.testsRequests || rule.requests.length > 0,
 });

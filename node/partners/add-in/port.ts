@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import type { PreviewResult } from '#domain/policy/analysis/preview-result.ts';
+import type { SenderQuestion } from '#domain/policy/questions.ts';
 import type { Branding } from '#node/partners/page-kit/branding.ts';
 import type { RequestSchemas } from '#node/platform/ipc/validated-calls.ts';
 
@@ -32,10 +33,20 @@ export interface Draft {
   readonly reply?: boolean | undefined;
 }
 
+/** Its `recipient` is spelled as in the draft. */
+export type PreviewQuestion = SenderQuestion & {
+  /** The confirmation code. */
+  readonly code: string;
+  /** False if the sender is asked only for some contents of the message. */
+  readonly isCertain: boolean;
+};
+
 export interface Preview {
   readonly recipients: readonly { readonly address: string; readonly result: PreviewResult }[];
   /** The value of `X-Sealgate-Encrypt` that the message must carry. */
   readonly header: string | null;
+  /** What the gateway may ask the sender. Null if the recipients could not be checked. */
+  readonly questions: readonly PreviewQuestion[] | null;
 }
 
 export interface AddInRefusal {

@@ -130,12 +130,22 @@ export function officeRuntime(outlook: Outlook, beforeCall?: (name: string) => P
     getAsync: method(`${name}.getAsync`, () => outlook.draft[name]),
   });
 
+  const recipientField = (name: 'to' | 'cc' | 'bcc') => ({
+    ...field(name),
+    setAsync: method(`${name}.setAsync`, (recipients: OutlookRecipient[]) => {
+      outlook.draft[name] = recipients;
+    }),
+    addAsync: method(`${name}.addAsync`, (recipients: OutlookRecipient[]) => {
+      outlook.draft[name].push(...recipients);
+    }),
+  });
+
   // As in Office.js, a call applies to the draft that is open when it arrives.
   const item = {
     from: { getAsync: method('from.getAsync', () => ({ emailAddress: outlook.draft.from })) },
-    to: field('to'),
-    cc: field('cc'),
-    bcc: field('bcc'),
+    to: recipientField('to'),
+    cc: recipientField('cc'),
+    bcc: recipientField('bcc'),
     subject: field('subject'),
     getComposeTypeAsync: method(
       'getComposeTypeAsync',

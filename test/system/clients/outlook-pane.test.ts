@@ -54,6 +54,19 @@ async function checkPage(pane: Page, name: string): Promise<void> {
   if (SCREENSHOTS) await pane.screenshot({ path: join(SCREENSHOTS, `outlook-${name}.png`) });
 }
 
+/** Publishes the wizard's rules, after the given ones. */
+async function publishRules(...first: object[]): Promise<void> {
+  const { admin } = stage.gateway;
+  const readPolicyVersion = async (): Promise<number> =>
+    (await admin.query<{ version: number }>('policy.state')).version;
+  const wizard = ruleSetFromChoices(
+    ruleChoicesSchema.parse({ withoutKey: 'pdf', otherMail: 'encrypt-if-possible' }),
+  );
+  const book = { ...wizard, rules: [...first, ...wizard.rules] };
+  await admin.mutate('policy.saveDraft', { book, version: await readPolicyVersion() });
+  await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
+}
+
 before(async () => {
   [stage, browser] = await Promise.all([runAddInGateway(), testBrowser()]);
   const partner = opensslPartner(WITH_KEY);
@@ -62,13 +75,7 @@ before(async () => {
   const file = { fileName: 'bob.pem', base64, password: '', reason: 'test' };
   const { admin } = stage.gateway;
   await admin.mutate('certificates.import', file);
-  const readPolicyVersion = async (): Promise<number> =>
-    (await admin.query<{ version: number }>('policy.state')).version;
-  const book = ruleSetFromChoices(
-    ruleChoicesSchema.parse({ withoutKey: 'pdf', otherMail: 'encrypt-if-possible' }),
-  );
-  await admin.mutate('policy.saveDraft', { book, version: await readPolicyVersion() });
-  await admin.mutate('policy.publish', { version: await readPolicyVersion(), reason: 'test' });
+  await publishRules();
 });
 after(async () => {
   await browser?.dispose();
@@ -179,6 +186,43 @@ describe('Outlook’s task pane', () => {
     await page.evaluate('Office.context.mailbox.item = item; handlers.olkItemSelectedChanged()');
     await recipientRow(WITH_KEY, 'locked').waitFor();
     assert.equal(await page.locator('#recipients li').count(), 1);
+  });
+
+  it('corrects a typo, moves a list to Bcc and confirms an address, but never overwrites a contact group', async () => {
+    const when = { any: [{ lookAlike: true }, { visibleRecipientsOver: 2 }] };
+    await publishRules({ name: 'Ask', when, passes: [{ actions: [{ do: 'askSender', about: 'all' }] }] });
+    const draft = outlookDraft(ALICE, 'anna.berg@gmial.com', 'carol@example.org', WITH_KEY);
+    draft.to.push({ emailAddress: '', displayName: 'Friends', recipientType: 'distributionList' });
+    draft.cc = [{ emailAddress: 'tom.berg@hotmial.com', displayName: 'Tom' }];
+    const outlook = { ...(await readOutlook()), draft };
+    const german = await open('pane.html', { ...outlook, language: 'de', background: '#262626' });
+    await german.getByText('Meinten Sie anna.berg@gmail.com?').waitFor();
+    await checkPage(german, 'questions-german-dark');
+    await german.close();
+
+    const pane = await open('pane.html', outlook);
+    const press = (text: string, name: string) =>
+      pane.locator('.question', { hasText: text }).getByRole('button', { name }).click();
+    await press('Did you mean anna.berg@gmail.com?', 'Use this address');
+    await pane.getByText('did not accept the change').waitFor();
+    await checkPage(pane, 'questions');
+    assert.deepEqual((await readOutlook(pane)).draft.to, draft.to);
+    await pane.evaluate('outlook.draft.to.pop()');
+    await press('Did you mean anna.berg@gmail.com?', 'Use this address');
+    await recipientRow('anna.berg@gmail.com', 'unencrypted', pane).waitFor();
+    await press('tom.berg@hotmial.com', 'Keep');
+    await press('3 external recipients', 'Move to Bcc');
+    await pane.waitForFunction('outlook.draft.cc.length === 0');
+    await recipientRow('anna.berg@gmail.com', 'locked', pane).waitFor();
+    assert.equal(await pane.locator('.question').count(), 0);
+    const { to, bcc, headers } = (await readOutlook(pane)).draft;
+    assert.deepEqual(to, [{ emailAddress: 'carol@example.org' }]);
+    assert.deepEqual(
+      bcc.map(({ emailAddress }) => emailAddress),
+      ['anna.berg@gmail.com', WITH_KEY, 'tom.berg@hotmial.com'],
+    );
+    assert.match(headers['x-sealgate-confirm'] ?? '', /^\w{8}$/);
+    await pane.close();
   });
 
   it('signs out', async () => {

@@ -31,6 +31,8 @@ interface RuleChanges {
   /** The actions for all mail in this direction, in a rule before the wizard's. */
   readonly outgoing?: readonly Action[];
   readonly incoming?: readonly Action[];
+  /** Further rules before the wizard's. */
+  readonly rules?: RuleSet['rules'];
 }
 
 export interface ClientStage {
@@ -79,7 +81,7 @@ export async function clientStage(running?: Gateway): Promise<ClientStage> {
         ? [{ name: `All ${direction}`, when: { direction }, passes: [{ actions: [...actions] }] }]
         : [];
     });
-    const book: RuleSet = { ...wizard, rules: [...first, ...wizard.rules] };
+    const book: RuleSet = { ...wizard, rules: [...first, ...(changes.rules ?? []), ...wizard.rules] };
     if (JSON.stringify(book) === publishedRules) return;
     const readPolicyVersion = async () => (await admin.query<{ version: number }>('policy.state')).version;
     await admin.mutate('policy.saveDraft', { book, version: await readPolicyVersion() });

@@ -415,4 +415,80 @@ describe('the preview', () => {
       assertEncrypted(await sendWithoutPrompt(window));
     });
   });
+
+  describe('with a rule that asks the sender', () => {
+    const CHECK = 'Sealgate: check recipients';
+    const CODES = 'x-sealgate-confirm';
+    const when = { any: [{ lookAlike: true }, { visibleRecipientsOver: 2 }] };
+    let earlierCount: number;
+
+    const composeTo = (to: string, fields: NewMessage = {}) =>
+      compose({ from: BEA, to, subject: '[secure] Results', ...fields });
+    const listRecipients = (): string[] =>
+      stage.gateway.delivered.slice(earlierCount).flatMap(({ recipients }) => recipients);
+
+    async function answerInPopup(window: ComposeWindow, question: RegExp, button: string): Promise<void> {
+      await window.waitForButton(CHECK);
+      await window.openPopup();
+      await window.waitForPopup(question);
+      await window.screenshot(`question ${button} ${question.source}`);
+      await window.click(`${button}-0`);
+      await window.waitForPopup(/^(?!.*Keep).*Encrypted PDF/);
+      await window.closePopup();
+    }
+
+    beforeEach(async () => {
+      await stage.publishRules({
+        rules: [{ name: 'Ask', when, passes: [{ actions: [{ do: 'askSender' }] }] }],
+      });
+      earlierCount = stage.gateway.delivered.length;
+    });
+
+    it('replaces a mistyped address with the suggestion', async () => {
+      const window = await composeTo('Anna <anna.berg@gmial.com>', { cc: `"Doe, Sam" <${SAM}>` });
+      await answerInPopup(window, /Did you mean anna\.berg@gmail\.com/, 'correct');
+      const delivered = (await sendWithoutPrompt(window, 'anna.berg@gmail.com')).toString();
+      assert.ok(!delivered.includes(SECRET));
+      assert.doesNotMatch(`${delivered}${listRecipients()}`, /gmial/);
+      const copy = await stage.gateway.arrival(
+        SAM,
+        (mail) => stage.gateway.delivered.indexOf(mail) >= earlierCount,
+      );
+      assert.match(copy.text, /^Cc: "Doe, Sam"/im);
+    });
+
+    it('delivers to an address that the user keeps, but does not pass that on to a template', async () => {
+      const typo = 'tom.berg@hotmial.com';
+      const original = await composeTo(typo);
+      await answerInPopup(original, /hotmail/, 'keep');
+      assert.match((await original.read()).headers[CODES] ?? '', /^\w{8}$/);
+      const window = await addIn.reopen(await original.save('Template'), 'Template');
+      await window.waitForButton(CHECK);
+      assert.equal((await window.read()).headers[CODES], undefined);
+      await answerInPopup(window, /hotmail/, 'keep');
+      assert.doesNotMatch((await sendWithoutPrompt(window, typo)).toString(), /sealgate-confirm/i);
+    });
+
+    it('asks before sending, and counts only "Send anyway" as a confirmation', async () => {
+      const typo = 'eva.berg@outlok.com';
+      const window = await composeTo(typo);
+      const question = `${typo} may be mistyped. Did you mean eva.berg@outlook.com?`;
+      assert.equal(await window.send(), question);
+      await window.screenshot('question before sending');
+      await window.answer('cancel');
+      assert.equal(await window.send(), question);
+      await stage.nextMessage(typo, () => window.answer('send'));
+    });
+
+    it('moves the external members of a long list to Bcc', async () => {
+      const patients = ['ida@north.example', 'omar@south.example', 'yuki@west.example'];
+      await addIn.addList('Patients', [...patients, ALICE]);
+      const window = await composeTo('Patients <Patients>');
+      await answerInPopup(window, /3 external recipients/, 'correct');
+      const delivered = (await sendWithoutPrompt(window, patients[0])).toString();
+      assert.match(delivered, /^To: alice@example\.org/m);
+      assert.doesNotMatch(delivered, /omar|yuki/);
+      for (const patient of patients) await stage.gateway.arrival(patient);
+    });
+  });
 });

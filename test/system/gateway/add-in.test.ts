@@ -64,6 +64,7 @@ it('delivers a message as its preview predicted', async () => {
       { address: 'bob@example.org', result: 'internal' },
     ],
     header: null,
+    questions: [],
   });
   const { recipients, header } = await stage.preview(token, { ...draft, encrypt: true });
   assert.equal(recipients[0]?.result, 'pdf');

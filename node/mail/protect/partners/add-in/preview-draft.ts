@@ -16,6 +16,7 @@ import { findOpenRules, getAssumedRules, withOpenRule } from '#domain/policy/ana
 import { isLocked, type PreviewResult, summarisePlans } from '#domain/policy/analysis/preview-result.ts';
 import { withKeysAssumed } from '#domain/policy/planning/failed-lookups.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { classify, listMissingKeys } from '#node/mail/pipeline/classify/gather-facts.ts';
 import type { FactsResponse, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
@@ -23,17 +24,21 @@ import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
 import { composedInput, toSpooledMail } from '#node/mail/pipeline/dry-run/spooled-mail.ts';
 import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
+import { withCorrespondentFacts } from '#node/mail/pipeline/plan/correspondent-facts.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import type { Draft, Preview } from '#node/partners/add-in/port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import { type PlannedDraft, previewQuestions } from './preview-questions.ts';
 
 /** Each open rule costs a run of the planner on the main thread. Beyond this number, no result is certain. */
 const OPEN_RULES_MAX = 30;
 
 export interface PreviewPorts {
   readonly requestFacts: RequestFacts<{ readonly ruleSet: CompiledRuleSet }>;
-  /** Gets only `lookUpUsers`, `keySources` and `tlsMethod`. */
+  /** Gets only `lookUpUsers`, `keySources`, `tlsMethod` and `correspondents`. */
   readonly callMain: CallMain;
+  readonly keys: Pick<KeysPort, 'mac'>;
   /** Whether `requestFacts` has left out this recipient's keys, if there are any. */
   readonly hasWithheldKeys?: (address: string) => boolean;
   /** Awaited before each scenario. It may reject to stop the preview. */
@@ -47,33 +52,40 @@ interface Scenario {
   readonly ruleSet: CompiledRuleSet;
 }
 
-/** By canonical address. */
-type Results = ReadonlyMap<string, PreviewResult>;
+interface Outcome extends PlannedDraft {
+  /** By canonical address. */
+  readonly results: Map<string, PreviewResult>;
+}
 
 /** `from` must be a canonical address. A recipient that is not an address, such as the name of a list, is `undecided`. */
 export async function previewDraft(draft: Draft, ports: PreviewPorts): Promise<Preview> {
   let header = draft.encrypt ? ENCRYPT_BUTTON_VALUE : null;
-  let results = await previewWithHeader(draft, header, ports);
-  if (header === null && [...results.values()].some(isLocked)) {
+  let outcome = await previewWithHeader(draft, header, ports);
+  if (header === null && [...outcome.results.values()].some(isLocked)) {
     const isException = (address: string): boolean => {
-      const result = results.get(address)!;
+      const result = outcome.results.get(address)!;
       return result !== 'internal' && !isLocked(result);
     };
     const exceptions = selectListableExceptions(
       parseAddresses([...draft.to, ...draft.cc]).filter(isException),
     );
     header = formatPreviewedValue(exceptions);
-    const withHeader = new Map(await previewWithHeader(draft, header, ports));
+    outcome = await previewWithHeader(draft, header, ports);
     // A lookup may have finished in the meantime, but the header promises nothing for these.
     for (const address of exceptions)
-      if (isLocked(withHeader.get(address)!)) withHeader.set(address, 'undecided');
-    results = withHeader;
+      if (isLocked(outcome.results.get(address)!)) outcome.results.set(address, 'undecided');
   }
+  const spellings = new Map<string, string>();
   const recipients = [...new Set([...draft.to, ...draft.cc, ...draft.bcc])].map((address) => {
     const [canonical = ''] = parseAddresses([address]);
-    return { address, result: results.get(canonical) ?? 'undecided' };
+    spellings.set(canonical, address);
+    return { address, result: outcome.results.get(canonical) ?? 'undecided' };
   });
-  return { recipients, header };
+  return {
+    recipients,
+    header,
+    questions: await previewQuestions(outcome, draft.from, spellings, ports.keys),
+  };
 }
 
 function parseAddresses(texts: readonly string[]): string[] {
@@ -81,24 +93,29 @@ function parseAddresses(texts: readonly string[]): string[] {
   return [...new Set(parsed.flatMap((result) => (result.ok ? addressKey(result.address.text) : [])))];
 }
 
-async function previewWithHeader(draft: Draft, header: string | null, ports: PreviewPorts): Promise<Results> {
+async function previewWithHeader(draft: Draft, header: string | null, ports: PreviewPorts): Promise<Outcome> {
   const recipients = parseAddresses([...draft.to, ...draft.cc, ...draft.bcc]);
-  if (recipients.length === 0) return new Map();
+  if (recipients.length === 0) return { results: new Map(), planned: [], visibleExternal: [] };
   const parsed = composeDraft(draft, recipients, header, ports);
-  const { mail, facts, policy } = await classify(
+  const {
+    mail: classified,
+    facts,
+    policy,
+  } = await classify(
     parsed,
     // The draft's references are unknown, so only its subject can be looked up.
     ({ thread, ...request }) =>
       ports.requestFacts({ ...request, thread: thread && { ...thread, referenced: [], own: [] } }),
     (addresses) => ports.callMain('lookUpUsers', { addresses }),
   );
+  const mail = await withCorrespondentFacts(classified, { facts, getPolicy: () => policy }, ports);
   const { scenarios, isComplete } = listScenarios(mail, policy.ruleSet, draft.reply || mayBeReply(parsed));
   const planned: RecipientPlan[][] = [];
   for (const scenario of scenarios) {
     await ports.endStep?.();
     planned.push(...(await planScenario(scenario, facts, ports)));
   }
-  const [ordinary = [], ...alternatives] = planned;
+  const [ordinary = [], ...alternatives] = planned.map((plans) => plans.map(asIfConfirmed));
   const getResult = (plan: RecipientPlan, index: number): PreviewResult => {
     if (mail.recipientFacts.get(plan.recipient)?.isOurs) return 'internal';
     const result = summarisePlans(
@@ -108,7 +125,8 @@ async function previewWithHeader(draft: Draft, header: string | null, ports: Pre
     if (isComplete) return result;
     return isLocked(result) ? 'encrypted' : 'undecided';
   };
-  return new Map(ordinary.map((plan, index) => [plan.recipient, getResult(plan, index)]));
+  const results = new Map(ordinary.map((plan, index) => [plan.recipient, getResult(plan, index)]));
+  return { results, planned, visibleExternal: facts.visibleExternal ?? [] };
 }
 
 function composeDraft(
@@ -158,10 +176,11 @@ function listScenarios(
   return {
     scenarios: [
       { mail, ruleSet: assumed.ordinary },
+      ...(assumed.asking ? [{ mail, ruleSet: assumed.asking }] : []),
       ...openRules.slice(0, OPEN_RULES_MAX).map((rule) => ({ mail, ruleSet: withOpenRule(assumed, rule) })),
       ...conversations.map((conversation) => ({
         mail: { ...mail, facts: { ...mail.facts, conversation } },
-        ruleSet: assumed.ordinary,
+        ruleSet: assumed.asking ?? assumed.ordinary,
       })),
     ],
     isComplete: openRules.length <= OPEN_RULES_MAX,

@@ -13,10 +13,13 @@ import type { Draft, Preview } from '#node/partners/add-in/port.ts';
 import { type Call, withOverrides } from '#node/platform/ipc/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import type { Correspondents } from '#node/storage/trace/deliveries.ts';
 import { type PreviewPorts, previewDraft } from './preview-draft.ts';
 
 /** A slower lookup continues, and its result serves the next preview. */
 const LOOKUP_WAIT_MS = 40;
+/** The next preview may be the last, just before the message is sent. */
+const HISTORY_WAIT_MS = 500;
 const CORRESPONDENTS_MAX = 20_000;
 
 const TLS_PENDING: TlsLookupResult = { level: null, cause: '', error: 'the lookup is in progress' };
@@ -75,6 +78,7 @@ export function createPreviewer(
       requestFacts: restricted?.requestFacts ?? requestFacts,
       hasWithheldKeys: restricted?.hasWithheldKeys,
       callMain: withShortTimeouts(ports.lookUp, dryRun),
+      keys: ports.keys,
       endStep,
       hostname,
       atMs: nowMs(),
@@ -86,8 +90,12 @@ export function createPreviewer(
 function withShortTimeouts(lookUp: Call<LookupRequests>, dryRun: CallMain): CallMain {
   const tlsResults = new Map<string, Promise<TlsLookupResult>>();
   const userResults = new Map<string, Promise<null>>();
+  let history: Promise<Correspondents | null> | undefined;
   return withOverrides<MainPort>(dryRun, {
-    correspondents: (request) => lookUp('correspondents', request),
+    correspondents: (request) => {
+      history ??= withTimeout(lookUp('correspondents', request), HISTORY_WAIT_MS);
+      return history;
+    },
     keySources: (request) => lookUp('keySources', request),
     lookUpUsers: (request) =>
       memoised(userResults, request.addresses.join(), () =>

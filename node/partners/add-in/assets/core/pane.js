@@ -40,6 +40,35 @@ var SealgatePane = (() => {
     return element('li', { className: kind }, icon(kind), text);
   }
 
+  /** `answer` gets the call to the session that the user chose. */
+  function questionCard(question, index, session, translate, answer) {
+    const { kind, code, suggestion } = question;
+    const text = element(
+      'p',
+      { id: `question-${index}` },
+      SealgateAddIn.describeQuestion(question, translate)
+    );
+    const button = (action, label, call) => {
+      const node = element('button', { type: 'button', id: `${action}-${index}` }, translate(label));
+      node.setAttribute('aria-describedby', text.id);
+      node.addEventListener('click', () => answer(call));
+      return node;
+    };
+    const row = element(
+      'div',
+      { className: 'row' },
+      button('keep', 'question.keep', () => session.confirm([code]))
+    );
+    if (suggestion || kind === 'list') {
+      const correct = button('correct', suggestion ? 'question.use' : 'question.moveToBcc', () =>
+        session.correct(code)
+      );
+      correct.className = 'primary';
+      row.prepend(correct);
+    }
+    return element('div', { className: 'question' }, text, row);
+  }
+
   /** The two steps of the sign-in. The code field is always there, because a popup closes while the user reads her mail. */
   function signInForm(session, translate, onSignedIn) {
     const intro = element('p', {});
@@ -102,7 +131,10 @@ var SealgatePane = (() => {
     const earlierLocks = element('p', { className: 'hint', hidden: true }, translate('earlierLocks'));
     const list = element('ul', { id: 'recipients', hidden: true });
     list.setAttribute('aria-label', translate('recipients'));
-    const results = element('div', {}, notice, earlierLocks, list);
+    const questions = element('div', { id: 'questions', tabIndex: -1 });
+    const answerError = element('p', { className: 'error' });
+    const unchecked = element('p', { className: 'hint', hidden: true }, translate('question.unchecked'));
+    const results = element('div', {}, notice, earlierLocks, questions, answerError, list, unchecked);
     results.setAttribute('aria-live', 'polite');
     const retry = element('button', { type: 'button', id: 'retry', hidden: true }, translate('retry'));
     const signIn = signInForm(session, translate, () => refresh().then(() => toggle.focus()));
@@ -131,6 +163,12 @@ var SealgatePane = (() => {
       notice.hidden = view.phase === 'ready';
       notice.textContent = notice.hidden ? '' : translate(`phase.${view.phase}`, { address: view.from });
       earlierLocks.hidden = !view.hasEarlierLocks || view.phase === 'checking';
+      const cards = (view.questions ?? []).map((question, index) =>
+        questionCard(question, index, session, translate, answer)
+      );
+      questions.replaceChildren(...cards);
+      answerError.textContent = '';
+      unchecked.hidden = view.questions !== null;
       list.hidden = view.recipients.length === 0;
       list.replaceChildren(...view.recipients.map((recipient) => recipientRow(recipient, translate)));
       retry.hidden = !RETRY_PHASES.includes(view.phase);
@@ -151,6 +189,7 @@ var SealgatePane = (() => {
         hasButton: false,
         encrypt: false,
         recipients: [],
+        questions: [],
       }));
       if (own === latest) render(view);
       return view;
@@ -158,6 +197,19 @@ var SealgatePane = (() => {
 
     async function refresh(options) {
       await show(session.refresh(options));
+    }
+
+    /** The focus does not move to another question's button, where a second key press would answer it unread. */
+    async function answer(call) {
+      try {
+        await call();
+      } catch {
+        answerError.textContent = translate('question.failed');
+        return;
+      }
+      await show(session.peek());
+      questions.focus();
+      await refresh();
     }
 
     toggle.addEventListener('click', async (event) => {

@@ -1,5 +1,6 @@
 /**
- * The part of the mail add-in that every client shares: the Encrypt button, sign-in, the preview and the check before sending.
+ * The part of the mail add-in that every client shares: the Encrypt button, sign-in, the preview with its questions, and the
+ * check before sending.
  *
  * Classic Outlook runs this file without a DOM or modules. Before version 2403 it accepts only ES2016, and no conditional
  * operator: so no `async`, `?:`, `?.`, `??`, object spread, or trailing comma in a call.
@@ -8,6 +9,9 @@
  * @property {() => Promise<Draft>} readDraft
  * @property {() => Promise<string | null>} readHeader The value of `SealgateAddIn.HEADER`, or null.
  * @property {(value: string | null) => Promise<unknown>} writeHeader Null removes the header, or sets it to `no`.
+ * @property {() => Promise<string | null>} readCodes The value of `SealgateAddIn.CONFIRM_HEADER`, or null.
+ * @property {(value: string | null) => Promise<unknown>} writeCodes Like `writeHeader`.
+ * @property {(edit: (recipient: Recipient) => Recipient) => Promise<unknown>} editRecipients `edit` returns its argument for no change.
  * @property {Store} profile Outlives the draft. Holds tokens, and what the gateway said about each domain.
  * @property {Store} draftState Belongs to this draft, and is shared by all scripts that work on it.
  *
@@ -27,6 +31,16 @@
  * @property {boolean} [isEndToEnd] The client encrypts the message itself.
  * @property {boolean} [isInvitation] Outlook sends a forwarded invitation without the header, although it can be read back.
  *
+ * @typedef {{ field: 'to' | 'cc' | 'bcc', address: string }} Recipient
+ *
+ * @typedef {object} Question What the gateway would ask the sender (docs/reference/recipient-checks.md).
+ * @property {'look-alike' | 'first-contact' | 'rule' | 'list'} kind
+ * @property {string} code Confirms it.
+ * @property {boolean} isCertain It is asked whatever the message contains.
+ * @property {string} [recipient] Absent for a list.
+ * @property {string} [suggestion]
+ * @property {number} [count] The length of a list.
+ *
  * @typedef {object} View What to show. It is plain JSON.
  * @property {Phase} phase Every phase but `ready` has a text, `phase.<phase>`.
  * @property {string} from
@@ -35,17 +49,21 @@
  * @property {boolean} isSignedIn
  * @property {boolean} hasEarlierLocks The header still holds the gateway to an earlier preview.
  * @property {{ address: string, result: string, isLocked: boolean }[]} recipients Empty unless the phase is `ready`.
+ * @property {Question[] | null} questions Those that the user has not confirmed. Null if the gateway could not check.
  *
  * @typedef {'ready' | 'checking' | 'no-recipients' | 'signed-out' | 'preview-off' | 'other-account' | 'end-to-end'
  *   | 'invitation' | 'unreachable' | 'rate-limited' | 'too-many-recipients' | 'not-your-address' | 'invalid' | 'header-failed'} Phase
  *
- * @typedef {{ kind: 'bounce' | 'lock-lost' | 'no-lock' | 'other-account' | 'newsgroups', addresses: string[] }} Warning
+ * @typedef {{ kind: 'bounce' | 'lock-lost' | 'no-lock' | 'other-account' | 'newsgroups', addresses: string[] }
+ *   | { kind: 'question', question: Question }} Warning
  * @typedef {(key: string, values?: Record<string, string | number>) => string} Translate
  *
  * @typedef {object} Session
  * @property {() => Promise<View>} peek Uses no network.
  * @property {(options?: { force?: boolean }) => Promise<View>} refresh Calls the gateway if the draft has changed.
  * @property {(isOn: boolean) => Promise<View>} setEncrypt Uses no network. Call `refresh` afterwards.
+ * @property {(codes: string[]) => Promise<unknown>} confirm Only at the user's request. Call `refresh` afterwards.
+ * @property {(code: string) => Promise<unknown>} correct Uses the suggestion, or moves a list to Bcc. Likewise.
  * @property {() => Promise<Warning[]>} checkSend Never rejects, and takes 3.5 seconds at most. Ask the user if not empty.
  * @property {() => Promise<string | null>} requestCode Resolves with null, or an error that has a text, `error.<code>`.
  * @property {(code: string) => Promise<string | null>} submitCode Likewise.
@@ -55,6 +73,7 @@
 var SealgateAddIn = (() => {
   const BASE = '{{base}}';
   const HEADER = 'X-Sealgate-Encrypt';
+  const CONFIRM_HEADER = 'X-Sealgate-Confirm';
   const REQUEST_TIMEOUT_MS = 5000;
   /** Outlook interrupts the user if a send handler takes five seconds. */
   const SEND_TIMEOUT_MS = 2500;
@@ -64,6 +83,8 @@ var SealgateAddIn = (() => {
   const READING_TIME_MS = 1500;
   /** Until when the user takes every external recipient to have a lock. */
   const FULL_LOCK_KEY = 'full-lock-until';
+  /** The user's confirmations. Codes that a draft brings with it do not count, because they may be another message's. */
+  const CONFIRMED_KEY = 'confirmed';
   const DEFAULT_RETRY_SECONDS = 10;
   const LISTED_ADDRESSES = 5;
   const LOCKED_RESULTS = ['smime', 'openpgp', 'tls', 'pdf', 'webmail', 'encrypted'];
@@ -163,6 +184,45 @@ var SealgateAddIn = (() => {
     return state.request === JSON.stringify(previewRequest(draft, header)) && state.header === header;
   }
 
+  /** @returns {Question[] | null} An older gateway sends none, and a newer one may have other topics. */
+  function toQuestions({ questions }) {
+    if (questions === null) return null;
+    return (questions || [])
+      .filter(({ topic }) => topic === 'address' || topic === 'list')
+      .map(({ topic, doubt, code, isCertain, recipient, suggestion, count }) => {
+        const kind = [topic, doubt].find((name) => ['list', 'look-alike', 'first-contact'].includes(name));
+        return { kind: kind || 'rule', code, isCertain, recipient, suggestion, count };
+      });
+  }
+
+  /** @returns {Question[]} */
+  const lastQuestions = ({ state }) => state.questions || [];
+
+  /** @returns {Question[]} */
+  function openQuestions(snapshot) {
+    if (!isCurrent(snapshot)) return [];
+    const codes = snapshot.confirmed.map(({ code }) => code);
+    return lastQuestions(snapshot).filter(({ code }) => !codes.includes(code));
+  }
+
+  /** Only the gateway can tell whether a list is still the same. */
+  function isConfirmationCurrent({ code, from, recipient }, snapshot) {
+    if (from !== snapshot.draft.from) return false;
+    if (recipient) return allRecipients(snapshot.draft).includes(lowerCase(recipient));
+    return !snapshot.state.questions || lastQuestions(snapshot).some((question) => question.code === code);
+  }
+
+  /** @returns {(recipient: Recipient) => Recipient} */
+  function toCorrection({ recipient: mistyped, suggestion }, results) {
+    const external = results.filter(({ result }) => result !== 'internal').map(({ address }) => address);
+    return (recipient) => {
+      const { field, address } = recipient;
+      if (suggestion && lowerCase(address) === lowerCase(mistyped)) return { field, address: suggestion };
+      if (!mistyped && field !== 'bcc' && external.includes(address)) return { field: 'bcc', address };
+      return recipient;
+    };
+  }
+
   /** The reason why the gateway need not be asked for a preview, or null. */
   function localPhase({ draft, status, token }) {
     if (draft.isInvitation) return 'invitation';
@@ -185,7 +245,12 @@ var SealgateAddIn = (() => {
       .map((address) => ({ address, result: 'undecided' }))
       .concat((draft.newsgroups || []).map((address) => ({ address, result: 'unencrypted' })));
     let recipients = [];
-    if (phase === 'ready') recipients = state.results.concat(withoutAddress);
+    let questions = [];
+    if (phase === 'ready') {
+      recipients = state.results.concat(withoutAddress);
+      questions = openQuestions(snapshot);
+      if (state.questions === null) questions = null;
+    }
     if (phase === 'no-recipients' && withoutAddress.length > 0) {
       phase = 'ready';
       recipients = withoutAddress;
@@ -202,6 +267,7 @@ var SealgateAddIn = (() => {
         result,
         isLocked: LOCKED_RESULTS.includes(result),
       })),
+      questions,
     };
   }
 
@@ -235,7 +301,10 @@ var SealgateAddIn = (() => {
         warnings.push({ kind: 'no-lock', addresses: added.concat(draft.newsgroups || []) });
       }
     }
-    return warnings.filter(({ addresses }) => addresses.length > 0);
+    const questions = openQuestions(snapshot)
+      .filter(({ kind, isCertain }) => isCertain || kind === 'look-alike')
+      .map((question) => ({ kind: 'question', question }));
+    return warnings.filter(({ addresses }) => addresses.length > 0).concat(questions);
   }
 
   /** An unknown result, and a lock that no header would guarantee, count as undecided. */
@@ -260,16 +329,17 @@ var SealgateAddIn = (() => {
     let lastKnown = null;
 
     function readSnapshot() {
-      const stored = ['state', FULL_LOCK_KEY].map((key) => adapter.draftState.get(key));
+      const stored = ['state', FULL_LOCK_KEY, CONFIRMED_KEY].map((key) => adapter.draftState.get(key));
       return Promise.all([adapter.readDraft(), adapter.readHeader(), ...stored]).then(
-        ([draft, value, storedState, fullLockUntil]) => {
+        ([draft, value, storedState, fullLockUntil, storedConfirmed]) => {
           const header = normalizeHeader(value);
           const state = storedState || initialState(draft, header);
+          const confirmed = storedConfirmed || [];
           const profile = [statusKey(draft), tokenKey(draft)].map((key) => adapter.profile.get(key));
           return Promise.all(profile).then(([domainStatus, token]) => {
             let status = domainStatus;
             if (draft.isInvitation) status = { button: false, preview: false, checkedAt: Date.now() };
-            return { draft, header, state, status, token, fullLockUntil: fullLockUntil || 0 };
+            return { draft, header, state, status, token, confirmed, fullLockUntil: fullLockUntil || 0 };
           });
         }
       );
@@ -313,6 +383,25 @@ var SealgateAddIn = (() => {
       return commit(snapshot, wanted, {});
     }
 
+    /** Makes the draft carry the codes of these confirmations, and no others. */
+    function writeCodes(confirmed) {
+      const wanted = confirmed.map(({ code }) => code).join(', ') || null;
+      return adapter
+        .readCodes()
+        .then((value) => normalizeHeader(value) !== wanted && adapter.writeCodes(wanted));
+    }
+
+    /** Never rejects: the gateway asks if a code is missing, and ignores one that answers nothing. */
+    function carryOverCodes(snapshot) {
+      const confirmed = snapshot.confirmed.filter((entry) => isConfirmationCurrent(entry, snapshot));
+      const stored =
+        confirmed.length < snapshot.confirmed.length && adapter.draftState.set(CONFIRMED_KEY, confirmed);
+      const result = () => Object.assign({}, snapshot, { confirmed });
+      return Promise.all([stored, writeCodes(confirmed)]).then(result, result);
+    }
+
+    const carryOver = (snapshot) => Promise.resolve(carryOverHeader(snapshot)).then(carryOverCodes);
+
     /** A domain that is known stays known while the gateway is unreachable. */
     function updateStatus({ draft, status }, force) {
       if (status && !force && Date.now() - status.checkedAt < STATUS_LIFETIME_MS) return null;
@@ -337,8 +426,11 @@ var SealgateAddIn = (() => {
         .map(({ address }) => lowerCase(address));
       const changes = { request: JSON.stringify(previewRequest(snapshot.draft, header)), header, results };
       changes.previewHeader = previewHeader;
+      changes.questions = toQuestions(body);
       changes.locked = unique(snapshot.state.locked.concat(locked));
-      return commit(snapshot, header, changes).then(toView, () => toView(snapshot, 'header-failed'));
+      return commit(snapshot, header, changes)
+        .then(carryOverCodes)
+        .then(toView, () => toView(snapshot, 'header-failed'));
     }
 
     function handlePreview(snapshot, { body, error, retrySeconds }) {
@@ -380,7 +472,7 @@ var SealgateAddIn = (() => {
       const isLatest = () => own === generation;
       latestRefresh = withSnapshot((snapshot) => snapshot)
         .then((snapshot) => updateStatus(snapshot, forceStatus))
-        .then(() => withSnapshot(carryOverHeader))
+        .then(() => withSnapshot(carryOver))
         .then((snapshot) => isLatest() && preview(snapshot, forcePreview, isLatest))
         .then((view) => {
           if (!isLatest()) return latestRefresh;
@@ -411,6 +503,23 @@ var SealgateAddIn = (() => {
       }).then(noteShown);
     }
 
+    function confirm(codes) {
+      return withSnapshot((snapshot) => {
+        const added = lastQuestions(snapshot)
+          .filter(({ code }) => codes.includes(code))
+          .map(({ code, recipient }) => ({ code, recipient, from: snapshot.draft.from }));
+        const confirmed = snapshot.confirmed.filter(({ code }) => !codes.includes(code)).concat(added);
+        return writeCodes(confirmed).then(() => adapter.draftState.set(CONFIRMED_KEY, confirmed));
+      });
+    }
+
+    function correct(code) {
+      return withSnapshot((snapshot) => {
+        const question = lastQuestions(snapshot).find((candidate) => candidate.code === code);
+        return question && adapter.editRecipients(toCorrection(question, snapshot.state.results));
+      });
+    }
+
     /** Notes whether a view that the client is about to show has a lock for every external recipient. */
     function noteShown(view) {
       if (view.encrypt || !['ready', 'no-recipients'].includes(view.phase)) return view;
@@ -436,7 +545,7 @@ var SealgateAddIn = (() => {
       return settleWithin(refreshed, SEND_TIMEOUT_MS, null).then(() => {
         // A late response must not change the header of a message that is on its way.
         generation += 1;
-        latestRefresh = withSnapshot(carryOverHeader).then(toView);
+        latestRefresh = withSnapshot(carryOver).then(toView);
         latestRefresh.catch(() => {});
         return settleWithin(withSnapshot(findWarnings), LOCAL_TIMEOUT_MS, null).then((warnings) => {
           if (warnings || !lastKnown) return warnings || [];
@@ -471,7 +580,7 @@ var SealgateAddIn = (() => {
 
     const signOut = () => withSnapshot(({ draft }) => adapter.profile.set(tokenKey(draft), null));
 
-    return { peek, refresh, setEncrypt, checkSend, requestCode, submitCode, signOut };
+    return { peek, refresh, setEncrypt, confirm, correct, checkSend, requestCode, submitCode, signOut };
   }
 
   /**
@@ -491,10 +600,20 @@ var SealgateAddIn = (() => {
   }
 
   /**
+   * @param {Question} question
+   * @param {Translate} translate
+   */
+  function describeQuestion(question, translate) {
+    if (question.suggestion) return translate('question.suggestion', question);
+    return translate(`question.${question.kind}`, question);
+  }
+
+  /**
    * @param {Warning} warning
    * @param {Translate} translate
    */
-  function describeWarning({ kind, addresses }, translate) {
+  function describeWarning({ kind, addresses, question }, translate) {
+    if (question) return describeQuestion(question, translate);
     let list = addresses.slice(0, LISTED_ADDRESSES).join(', ');
     const count = addresses.length - LISTED_ADDRESSES;
     if (count > 0) list = translate('warning.more', { list, count });
@@ -503,12 +622,14 @@ var SealgateAddIn = (() => {
 
   return {
     HEADER,
+    CONFIRM_HEADER,
     normalizeHeader,
     isButton,
     mergeHeaders,
     settleWithin,
     createSession,
     translator,
+    describeQuestion,
     describeWarning,
   };
 })();

@@ -8,6 +8,8 @@
 var SealgateOutlookAdapter = (() => {
   /** Outlook converts header names to lower case. */
   const HEADER = SealgateAddIn.HEADER.toLowerCase();
+  const CONFIRM_HEADER = SealgateAddIn.CONFIRM_HEADER.toLowerCase();
+  const FIELDS = ['to', 'cc', 'bcc'];
   const PHONES = ['OutlookAndroid', 'OutlookIOS'];
   const BUTTON_VALUE = 'yes';
   const REQUESTED_KEY = 'encryption-requested';
@@ -58,6 +60,35 @@ var SealgateOutlookAdapter = (() => {
       unresolved,
       isInvitation,
     };
+  }
+
+  /**
+   * The calls that carry out an edit (see core/session.js), in an order in which a failure loses no recipient. Throws if that
+   * would overwrite a recipient without an address, such as a contact group, which cannot be set again.
+   */
+  function toRecipientCalls(lists, edit) {
+    const remaining = { to: [], cc: [], bcc: [] };
+    const moved = { to: [], cc: [], bcc: [] };
+    const changed = new Set();
+    FIELDS.forEach((field, index) => {
+      for (const recipient of lists[index]) {
+        const before = { field, address: recipient.emailAddress };
+        const after = (isResolved(recipient) && edit(before)) || before;
+        if (after !== before) changed.add(field);
+        let entry = recipient;
+        if (after.address !== before.address)
+          entry = { displayName: after.address, emailAddress: after.address };
+        if (after.field === field) remaining[field].push(entry);
+        else moved[after.field].push(entry);
+      }
+    });
+    const overwrites = Array.from(changed, (field) => [field, 'setAsync', remaining[field]]);
+    if (overwrites.some(([, , list]) => list.some(({ emailAddress }) => !SMTP_ADDRESS.test(emailAddress)))) {
+      throw new Error('A recipient has no SMTP address');
+    }
+    return FIELDS.filter((field) => moved[field].length > 0)
+      .map((field) => [field, 'addAsync', moved[field]])
+      .concat(overwrites);
   }
 
   /** @returns {Store} */
@@ -147,27 +178,40 @@ var SealgateOutlookAdapter = (() => {
       );
     }
 
+    const read = (field) => call(item[field], 'getAsync');
+
     /** Outlook on the web allows three simultaneous calls for recipients and the subject. */
-    function readDraft() {
-      const read = (field) => call(item[field], 'getAsync');
-      const draft = lastRead
-        .then(() => Promise.all(['to', 'cc', 'bcc'].map(read)))
-        .then((recipients) =>
-          Promise.all([read('from'), read('subject'), isReplyOrForward(), isMeetingMessage()]).then(
-            ([from, subject, reply, isInvitation]) => toDraft(from, recipients, subject, reply, isInvitation)
-          )
-        );
-      lastRead = draft.catch(() => {});
-      return draft;
+    function withRecipients(step) {
+      const result = lastRead.then(() => Promise.all(FIELDS.map(read))).then(step);
+      lastRead = result.catch(() => {});
+      return result;
     }
 
-    const readHeader = () =>
-      call(item.internetHeaders, 'getAsync', [HEADER]).then((headers) =>
-        SealgateAddIn.normalizeHeader((headers || {})[HEADER])
+    const readDraft = () =>
+      withRecipients((recipients) =>
+        Promise.all([read('from'), read('subject'), isReplyOrForward(), isMeetingMessage()]).then(
+          ([from, subject, reply, isInvitation]) => toDraft(from, recipients, subject, reply, isInvitation)
+        )
+      );
+
+    const editRecipients = (edit) =>
+      withRecipients((lists) =>
+        toRecipientCalls(lists, edit).reduce(
+          (previous, [field, method, list]) => previous.then(() => call(item[field], method, list)),
+          Promise.resolve()
+        )
+      );
+
+    const readField = (name) =>
+      call(item.internetHeaders, 'getAsync', [name]).then((headers) =>
+        SealgateAddIn.normalizeHeader((headers || {})[name])
       );
 
     /** Some versions of Outlook cannot remove a header, and others cannot set it again afterwards. */
-    const setHeader = (value) => call(item.internetHeaders, 'setAsync', { [HEADER]: value || 'no' });
+    const setField = (name, value) => call(item.internetHeaders, 'setAsync', { [name]: value || 'no' });
+
+    const readHeader = () => readField(HEADER);
+    const setHeader = (value) => setField(HEADER, value);
 
     const isEncryptionRequested = () => draftState.get(REQUESTED_KEY).then(Boolean);
 
@@ -263,6 +307,9 @@ var SealgateOutlookAdapter = (() => {
       readHeader,
       writeHeader,
       restoreHeader,
+      readCodes: () => readField(CONFIRM_HEADER),
+      writeCodes: (value) => setField(CONFIRM_HEADER, value),
+      editRecipients,
       draftState,
       profile: profileStore(draftState, isPane),
       isEncryptionRequested,

@@ -98,6 +98,8 @@
     const check = session.checkSend().then((warnings) => {
       if (warnings.length === 0) return null;
       warnings.filter((warning) => !isAboutAccount(warning)).forEach(add);
+      // Outlook does not report "Send Anyway", so that cannot confirm anything.
+      if (warnings.some(({ question }) => question)) reasons.push(translate('outlook.answerInPane'));
       return session.peek().then((view) => {
         if (!isOwnDomainUnconfirmed(view)) warnings.filter(isAboutAccount).forEach(add);
       });

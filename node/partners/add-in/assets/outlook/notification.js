@@ -47,6 +47,13 @@ var SealgateOutlookNotification = (() => {
     return translate('outlook.notSet');
   }
 
+  function describeRecipientProblem(view, translate) {
+    const addresses = withResult(view, 'bounce');
+    if (addresses.length > 0) return SealgateAddIn.describeWarning({ kind: 'bounce', addresses }, translate);
+    const [question] = view.questions || [];
+    return question && SealgateAddIn.describeQuestion(question, translate);
+  }
+
   /**
    * @param {View} view
    * @param {boolean} isRequested The sender's last click on Encrypt was meant to turn it on.
@@ -54,18 +61,17 @@ var SealgateOutlookNotification = (() => {
    * @returns {Bar | null}
    */
   function describe(view, isRequested, translate) {
-    const warning = (kind, addresses) => SealgateAddIn.describeWarning({ kind, addresses }, translate);
     if (view.phase === 'header-failed') return error(translate('phase.header-failed'));
     if (isRequested && !view.encrypt) return error(explainUnmetRequest(view, translate));
     if (view.encrypt && !view.hasButton) {
       if (view.phase === 'checking') return information(translate('phase.checking'));
-      return error(warning('other-account', [view.from]));
+      return error(
+        SealgateAddIn.describeWarning({ kind: 'other-account', addresses: [view.from] }, translate)
+      );
     }
-    const bounces = withResult(view, 'bounce');
-    if (bounces.length > 0) {
-      if (view.encrypt) return error(`${translate('outlook.isOn')} ${warning('bounce', bounces)}`);
-      return error(warning('bounce', bounces));
-    }
+    const problem = describeRecipientProblem(view, translate);
+    if (problem && view.encrypt) return error(`${translate('outlook.isOn')} ${problem}`);
+    if (problem) return error(problem);
     if (view.encrypt) {
       const message = `${translate('outlook.isOn')} ${translate('outlook.guarantee')}`;
       return Object.assign(information(message), { icon: 'Lock.16' });

@@ -14,6 +14,7 @@ var SealgateOutlookSession = (() => {
     isSignedIn: false,
     hasEarlierLocks: false,
     recipients: [],
+    questions: [],
   };
 
   /** @param {Translate} translate */

@@ -11,7 +11,7 @@ const POLL_COST_FACTOR = 20;
 const RETRY_PHASES = ['unreachable', 'rate-limited', 'header-failed'];
 const DIALOG = { type: 'popup', width: 460, height: 260 };
 const VIEW_METHODS = ['peek', 'refresh', 'setEncrypt'];
-const SIGN_IN_METHODS = ['requestCode', 'submitCode', 'signOut'];
+const OTHER_METHODS = ['confirm', 'correct', 'requestCode', 'submitCode', 'signOut'];
 
 /** By tab ID. `refreshAt` is the time from which a refresh is due, if one is. */
 const composers = new Map();
@@ -19,9 +19,10 @@ const composers = new Map();
 const outgoingHeaders = new Map();
 
 /** @param {View} view */
-function buttonState({ hasButton, encrypt, phase, recipients }) {
+function buttonState({ hasButton, encrypt, phase, recipients, questions }) {
   if (!hasButton) return { icon: 'unavailable', text: phase === 'checking' ? 'title' : 'button.unavailable' };
   if (recipients.some(({ result }) => result === 'bounce')) return { icon: 'bounce', text: 'button.bounce' };
+  if (questions?.length > 0) return { icon: 'question', text: 'button.question' };
   const external = recipients.filter(({ result }) => result !== 'internal');
   const values = { count: external.filter(({ isLocked }) => isLocked).length, total: external.length };
   const isAllLocked = values.count === values.total;
@@ -132,7 +133,11 @@ messenger.compose.onBeforeSend.addListener(async (tab) => {
     outgoingHeaders.set(tab.id, await composer.adapter.repairHeader());
     if (warnings.length === 0) return { cancel: false };
     show(composer, composer.session.peek()).catch(console.error);
-    return { cancel: !(await confirmSending(composer, warnings)) };
+    if (!(await confirmSending(composer, warnings))) return { cancel: true };
+    const codes = warnings.flatMap(({ question }) => question?.code ?? []);
+    // Without the codes, the gateway asks again.
+    if (codes.length > 0) await composer.session.confirm(codes).catch(console.error);
+    return { cancel: false };
   } catch (error) {
     // An exception would leave the window locked.
     console.error(error);
@@ -167,7 +172,7 @@ messenger.runtime.onMessage.addListener(async ({ tabId, method, argument }) => {
   const composer = getComposer(tabId);
   if (method === 'warnings') return composer.question?.warnings ?? [];
   if (method === 'answer') return composer.question?.answer(argument === true);
-  if (SIGN_IN_METHODS.includes(method)) return composer.session[method](argument);
+  if (OTHER_METHODS.includes(method)) return composer.session[method](argument);
   if (!VIEW_METHODS.includes(method)) throw new Error(`Unknown method: ${method}`);
   if (method === 'refresh') composer.adapter.forgetLists();
   return show(composer, composer.session[method](argument));

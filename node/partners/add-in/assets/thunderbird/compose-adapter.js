@@ -1,9 +1,10 @@
 /** The core's Adapter (see core/session.js) for one compose window. */
 globalThis.SealgateCompose = (() => {
-  const HEADER_NAME = SealgateAddIn.HEADER.toLowerCase();
+  const { HEADER, CONFIRM_HEADER } = SealgateAddIn;
 
-  const isOurs = ({ name }) => name.toLowerCase() === HEADER_NAME;
-  const headerValue = (details) => details.customHeaders.find(isOurs)?.value ?? null;
+  const hasName = (header, name) => header.name.toLowerCase() === name.toLowerCase();
+  const headerValue = (details, name = HEADER) =>
+    details.customHeaders.find((header) => hasName(header, name))?.value ?? null;
 
   /** @type {Store} */
   const profile = {
@@ -13,9 +14,9 @@ globalThis.SealgateCompose = (() => {
   };
 
   /** Thunderbird replaces all custom headers at once, and marks the draft as changed, which a preview should not. */
-  function setHeader(tabId, details, value, marksAsChanged) {
-    const customHeaders = details.customHeaders.filter((header) => !isOurs(header));
-    if (value !== null) customHeaders.push({ name: SealgateAddIn.HEADER, value });
+  function setHeader(tabId, details, value, marksAsChanged, name = HEADER) {
+    const customHeaders = details.customHeaders.filter((header) => !hasName(header, name));
+    if (value !== null) customHeaders.push({ name, value });
     const changes = { customHeaders };
     if (!marksAsChanged && !details.isModified) changes.isModified = false;
     return messenger.compose.setComposeDetails(tabId, changes);
@@ -101,10 +102,20 @@ globalThis.SealgateCompose = (() => {
       });
     }
 
+    function editRecipients(edit) {
+      return withDetails(async (details) =>
+        messenger.compose.setComposeDetails(tabId, await SealgateRecipients.applyEdit(details, edit)),
+      );
+    }
+
     return {
       readDraft,
       readHeader: async () => headerValue(await readDetails()),
       writeHeader,
+      readCodes: async () => headerValue(await readDetails(), CONFIRM_HEADER),
+      writeCodes: (value) =>
+        withDetails((details) => setHeader(tabId, details, value, false, CONFIRM_HEADER)),
+      editRecipients,
       profile,
       draftState: { get: async (key) => state.get(key), set: async (key, value) => state.set(key, value) },
       restored,

@@ -1,4 +1,4 @@
-/** The question before sending a message that would bounce or has lost a lock. */
+/** The question before sending a message that would bounce, has lost a lock or has a doubtful recipient. */
 const tabId = Number(new URLSearchParams(location.search).get('tab'));
 const call = (method, argument) => messenger.runtime.sendMessage({ tabId, method, argument });
 

@@ -1,5 +1,14 @@
 /** The toolbar button's popup. The session lives in the background page, because the popup closes at any click beside it. */
-const METHODS = ['peek', 'refresh', 'setEncrypt', 'requestCode', 'submitCode', 'signOut'];
+const METHODS = [
+  'peek',
+  'refresh',
+  'setEncrypt',
+  'confirm',
+  'correct',
+  'requestCode',
+  'submitCode',
+  'signOut',
+];
 
 Promise.all([messenger.tabs.query({ active: true, currentWindow: true }), translation]).then(
   ([[tab], translate]) => {

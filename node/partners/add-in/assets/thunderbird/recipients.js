@@ -1,5 +1,7 @@
 /** Turns the entries of Thunderbird's address fields into the addresses that it will send to. */
 globalThis.SealgateRecipients = (() => {
+  const FIELDS = ['to', 'cc', 'bcc'];
+
   const unquote = (text) => (/^".*"$/s.test(text) ? text.slice(1, -1).replace(/\\(.)/gs, '$1') : text);
   const listKey = (name, address) => JSON.stringify([name.toLowerCase(), unquote(address).toLowerCase()]);
 
@@ -32,7 +34,7 @@ globalThis.SealgateRecipients = (() => {
   async function resolve(fields) {
     const listIds = await readListIds();
     const resolved = { to: [], cc: [], bcc: [], unresolved: [] };
-    for (const field of ['to', 'cc', 'bcc']) {
+    for (const field of FIELDS) {
       const expanded = new Set();
       const mailboxes = fields[field].map(parseMailbox);
       // Members are appended during the loop, because a list can contain lists.
@@ -51,5 +53,26 @@ globalThis.SealgateRecipients = (() => {
     return resolved;
   }
 
-  return { parseMailbox, resolve };
+  /**
+   * The entries after an edit (see core/session.js). A list is replaced by its members only if the edit changes one of them.
+   *
+   * @param {{ to: string[], cc: string[], bcc: string[] }} fields
+   */
+  async function applyEdit(fields, edit) {
+    const edited = { to: [], cc: [], bcc: [] };
+    for (const field of FIELDS) {
+      for (const entry of fields[field]) {
+        const { to: addresses } = await resolve({ to: [entry], cc: [], bcc: [] });
+        const before = addresses.map((address) => ({ field, address }));
+        const after = before.map(edit);
+        if (after.every((recipient, index) => recipient === before[index])) edited[field].push(entry);
+        else
+          for (const { field: target, address } of after)
+            edited[target].push(address === parseMailbox(entry).address ? entry : address);
+      }
+    }
+    return edited;
+  }
+
+  return { parseMailbox, resolve, applyEdit };
 })();

@@ -55,6 +55,7 @@ function setUp(test: TestContext) {
   const gateway = {
     results,
     requests,
+    questions: [] as object[] | null,
     /** Runs before each response, and can delay, fail or replace it. */
     intercept: async (_path: string): Promise<unknown> => undefined,
   };
@@ -68,19 +69,23 @@ function setUp(test: TestContext) {
       status: () => Response.json({ button: isOurs, preview: isOurs }),
       code: () => Response.json({}, { status: 202 }),
       token: () => (body.code === '123456' ? Response.json({ token: 'new' }) : refusal(400, 'wrong-code')),
-      preview: () => Response.json(preview(body)),
+      preview: () => Response.json({ ...preview(body), questions: gateway.questions }),
     };
     const response = responses[path]!();
     return (await gateway.intercept(path)) ?? response;
   }
 
   const draft = { from: ALICE, to: [SAM, TOM], cc: [] as string[], bcc: [] as string[], subject: 'Offer' };
-  const client = { draft, header: null as string | null };
+  const client = { draft, header: null as string | null, codes: null as string | null };
   const adapter = {
     readDraft: async () => structuredClone(draft),
     readHeader: async () => client.header,
     async writeHeader(value: string | null) {
       client.header = value;
+    },
+    readCodes: async () => client.codes,
+    async writeCodes(value: string | null) {
+      client.codes = value;
     },
     profile: createStore(new Map([[`token:${ALICE}`, 'token']])),
     draftState: createStore(),
@@ -381,6 +386,79 @@ describe('the check before sending', () => {
     released.resolve();
     await measureTime(new Promise((resolve) => setTimeout(resolve, 1000)));
     assert.equal(client.header, `previewed; except=${TOM}`);
+  });
+});
+
+describe('questions about recipients', () => {
+  const LOOK_ALIKE = {
+    topic: 'address',
+    doubt: 'look-alike',
+    recipient: TOM,
+    code: '2TOM',
+    isCertain: false,
+  };
+  const FIRST_CONTACT = {
+    topic: 'address',
+    doubt: 'first-contact',
+    recipient: SAM,
+    code: '3SAM',
+    isCertain: false,
+  };
+  const LIST = { topic: 'list', count: 2, code: '4LIST', isCertain: true };
+  const askedOnSend = async (session: { checkSend(): Promise<{ question: { code: string } }[]> }) =>
+    (await session.checkSend()).map(({ question }) => question.code);
+
+  it('interrupt sending only if they are certain or about a look-alike, and set no code by themselves', async (t) => {
+    const { gateway, client, session } = setUp(t);
+    gateway.questions = [LOOK_ALIKE, FIRST_CONTACT, LIST, { topic: 'future', code: '5', isCertain: true }];
+    assert.equal((await session.refresh()).questions.length, 3);
+    assert.deepEqual(await askedOnSend(session), ['2TOM', '4LIST']);
+    assert.equal(client.codes, null);
+  });
+
+  it('stay confirmed while the gateway is unreachable or cannot check', async (t) => {
+    const { gateway, client, draft, session } = setUp(t);
+    gateway.questions = [LOOK_ALIKE, LIST];
+    await session.refresh();
+    await session.confirm(['2TOM', '4LIST', '9UNKNOWN']);
+    assert.deepEqual((await session.refresh({ force: true })).questions, []);
+    gateway.questions = null;
+    assert.equal((await session.refresh({ force: true })).questions, null);
+    gateway.intercept = refuseConnection;
+    draft.subject = 'Changed';
+    assert.deepEqual(await askedOnSend(session), []);
+    assert.equal(client.codes, '2TOM, 4LIST');
+  });
+
+  it('lose their confirmation with the recipient, the list or the sender', async (t) => {
+    const { gateway, client, draft, session } = setUp(t);
+    gateway.questions = [LOOK_ALIKE, FIRST_CONTACT, LIST];
+    await session.refresh();
+    await session.confirm(['2TOM', '3SAM', '4LIST']);
+    draft.to = [SAM];
+    gateway.questions = [FIRST_CONTACT, { ...LIST, code: '5OTHER' }];
+    assert.deepEqual(await askedOnSend(session), ['5OTHER']);
+    assert.equal(client.codes, '3SAM');
+    draft.from = PRIVATE;
+    await session.checkSend();
+    assert.equal(client.codes, null);
+  });
+
+  it('are not confirmed by codes that the draft has inherited', async (t) => {
+    const { gateway, client, session } = setUp(t);
+    gateway.questions = [LOOK_ALIKE];
+    client.codes = '2TOM';
+    assert.deepEqual(await askedOnSend(session), ['2TOM']);
+    assert.equal(client.codes, null);
+  });
+
+  it('stay open if the code cannot be set', async (t) => {
+    const { gateway, adapter, session } = setUp(t);
+    gateway.questions = [LOOK_ALIKE];
+    await session.refresh();
+    adapter.writeCodes = refuseConnection;
+    await assert.rejects(session.confirm(['2TOM']));
+    assert.deepEqual(await askedOnSend(session), ['2TOM']);
   });
 });
 

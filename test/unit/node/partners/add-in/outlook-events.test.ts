@@ -20,6 +20,7 @@ const HEADER = 'x-sealgate-encrypt';
 const ALICE = 'alice@example.org';
 const WITH_KEY = 'smime@partner.example';
 const WITHOUT_KEY = 'unencrypted@partner.example';
+const TYPO = 'smime@partnre.example';
 const BOUNCING = 'bounce@partner.example';
 const ENCRYPTION_ON = /^Encryption is on\. Every external recipient/;
 const ALLOW = { allowEvent: true };
@@ -36,7 +37,16 @@ function previewFor({ to, cc, bcc, encrypt }: Draft) {
     return { address, result: encrypt && result === 'unencrypted' ? 'pdf' : result };
   });
   const exceptions = [...to, ...cc].filter((address) => !address.startsWith('smime'));
-  return { recipients, header: encrypt ? 'yes' : formatPreviewedValue(exceptions) };
+  const questions = to
+    .filter((address) => address === TYPO)
+    .map((recipient) => ({
+      topic: 'address',
+      doubt: 'look-alike',
+      recipient,
+      suggestion: WITH_KEY,
+      code: '2CODE',
+    }));
+  return { recipients, header: encrypt ? 'yes' : formatPreviewedValue(exceptions), questions };
 }
 
 type Completion = { allowEvent: boolean; errorMessage?: string } | undefined;
@@ -101,6 +111,22 @@ async function completesInTime(t: TestContext, start: () => Promise<Completion>)
   assert.equal(completions.length, 1);
   return completions[0];
 }
+
+describe('a mistyped address in Outlook', () => {
+  it('is named in the bar and before sending, also if a forward has inherited its code', async () => {
+    const { draft, change, click, send, bar } = composeSignedIn(TYPO);
+    draft.headers['x-sealgate-confirm'] = '2CODE';
+    const warning = `${TYPO} may be mistyped. Did you mean ${WITH_KEY}?`;
+    await change();
+    assert.equal(bar(), warning);
+    await click();
+    assert.equal(bar(), `Encryption is on. ${warning}`);
+    const completion = await send();
+    assert.equal(completion?.allowEvent, false);
+    assert.ok(completion.errorMessage?.startsWith(`${warning}\n\nCorrect or confirm`));
+    assert.equal(draft.headers['x-sealgate-confirm'], 'no');
+  });
+});
 
 describe('the Encrypt button in Outlook', () => {
   it('turns on, off and on again without a sign-in, and says so', async () => {

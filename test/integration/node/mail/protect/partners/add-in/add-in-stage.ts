@@ -17,6 +17,7 @@ import { rejectCrossSitePosts } from '#node/partners/page-kit/http.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { rejectUnknownMethod, withOverrides } from '#node/platform/ipc/port.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
+import type { FindCorrespondents } from '#node/storage/trace/deliveries.ts';
 import { addInClient } from '#test/support/gateway/add-in.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 
@@ -33,6 +34,7 @@ export async function addInStage() {
   const world = {
     keySources: [] as string[],
     correspondents: new Set<string>(),
+    findCorrespondents: (async () => null) as FindCorrespondents,
     lookUpTls: async (): Promise<TlsLookupResult> => ({ level: null, cause: '' }),
   };
   const ports: AddInPorts = {
@@ -49,6 +51,7 @@ export async function addInStage() {
     // Any other request, such as one that queries a key server, fails the test.
     lookUp: withOverrides<MainPort>(rejectUnknownMethod, {
       keySources: () => ({ sources: world.keySources, waitMs: 0 }),
+      correspondents: (request) => world.findCorrespondents(request),
       tlsMethod: () => world.lookUpTls(),
     }),
     async write({ to, zone, buildChunks }) {

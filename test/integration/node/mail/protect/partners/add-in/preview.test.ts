@@ -128,6 +128,7 @@ describe("under the wizard's rules", () => {
           { address: 'bea@stranger.example', result: 'pdf' },
         ],
         header: `previewed; except=${stranger}`,
+        questions: [],
       },
     );
   });

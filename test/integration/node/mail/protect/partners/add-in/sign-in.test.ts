@@ -141,7 +141,7 @@ describe('a token', () => {
     const token = await stage.signIn(alice);
     await enrol();
     const result = await createAddInBackend(stage.ports).addInPreview({ ...EMPTY_DRAFT, from: alice, token });
-    assert.deepEqual(result, { recipients: [], header: null });
+    assert.deepEqual(result, { recipients: [], header: null, questions: [] });
   });
 
   it('is rate-limited for its user only', async () => {
