@@ -3,10 +3,12 @@
  *
  * A finding has an alert's code and facts. Its texts are in `locales/<language>/admin/alerts.json`.
  */
+
 import type { ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isDemoRule } from '#domain/policy/templates/demo-rules.ts';
+import { findRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
 import { findLinkProblem } from './link-host.ts';
 import { analyzeRuleNeeds, type RuleNeeds, type Services } from './rule-needs.ts';
 
@@ -104,7 +106,7 @@ export function checkConfiguration(ruleSet: RuleSet, facts: ConfigurationFacts):
   if (facts.isDemo) return findings;
   return [
     ...findings,
-    ...linkFindings(needs, facts),
+    ...linkFindings(ruleSet, needs, facts),
     ...facts.unroutedDomains.map((name): Finding => ({ code: 'domain-no-route', facts: { name } })),
     ...demoFindings(ruleSet, facts),
     ...signatureFindings(needs, facts),
@@ -186,12 +188,14 @@ function addInFindings({ addIn }: ConfigurationFacts): Finding[] {
   ];
 }
 
-function linkFindings(needs: readonly RuleNeeds[], facts: ConfigurationFacts): Finding[] {
+function linkFindings({ rules }: RuleSet, needs: readonly RuleNeeds[], facts: ConfigurationFacts): Finding[] {
   const { pdf, webmailUrl } = facts;
   const usesPdf = needs.some((rule) => rule.usesPdf);
   const hasOnlineCopy = usesPdf && (pdf.readOnline === true || pdf.singleSignIn === true);
+  const asksSenders = findRecipientCheck(rules.filter((rule) => !isDemoRule(rule))) !== 'off';
   const usesWebmail =
-    needs.some((rule) => rule.usesWebmail) || (hasWebmail(facts) && (hasOnlineCopy || facts.hasVisitorPages));
+    needs.some((rule) => rule.usesWebmail) ||
+    (hasWebmail(facts) && (hasOnlineCopy || facts.hasVisitorPages || asksSenders));
   // Only demo mode and tests use plain HTTP, so such a URL is a leftover even while nothing links to it.
   const hasDemoUrl = !usesWebmail && webmailUrl?.startsWith('http:') === true;
   return [

@@ -14,6 +14,7 @@ export const CHECKLIST_ITEMS = [
   'trust-store',
   'dkim',
   'inbound-checks',
+  'recipient-checks',
   'backup',
   'alerts',
   '2fa',

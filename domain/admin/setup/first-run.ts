@@ -201,7 +201,8 @@ export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun> 
   minSchemaVersion(event) {
     if (event.type !== 'FirstRunAnswered') return 1;
     const { responsiblePersons, encryption } = event.answers;
-    if (responsiblePersons !== undefined || encryption?.weakEvidence !== undefined) return 3;
+    const schema3Answers = [responsiblePersons, encryption?.weakEvidence, encryption?.checkRecipients];
+    if (schema3Answers.some((answer) => answer !== undefined)) return 3;
     return SCHEMA_2_ANSWERS.some((name) => event.answers[name] !== undefined) ? 2 : 1;
   },
 };

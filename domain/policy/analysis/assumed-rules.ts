@@ -9,7 +9,7 @@ import type { NamedLists } from '../conditions/named-lists.ts';
 import { partialMatch } from '../conditions/partial-match.ts';
 import { compileDefinitions } from '../conditions/rule-set-definitions.ts';
 import { type CompiledRule, type CompiledRuleSet, compileRuleSet } from '../rules/compile.ts';
-import { requestConditions, withOverriddenExemptions } from '../rules/protection-requests.ts';
+import { effectiveCondition, requestConditions } from '../rules/protection-requests.ts';
 
 /** Any other kind is unknown, including one that is added later. The caller varies keys and conversations itself. */
 const KNOWN_KINDS: ReadonlySet<string> = new Set([
@@ -77,7 +77,7 @@ function assumeRules({ source, rules, questions }: CompiledRuleSet): AssumedRule
       ...source,
       rules: [...rules, ...questions].map(({ rule }) => ({
         ...rule,
-        when: assume(withOverriddenExemptions(rule.when), favoursMatch),
+        when: assume(effectiveCondition(rule), favoursMatch),
       })),
     });
   const favoured = compile({ favoursMatch: true });

@@ -15,8 +15,8 @@ import { compileDefinitions, type Definitions } from '../conditions/rule-set-def
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import type { Reason } from '../reasons.ts';
 import { isSkipped } from '../rules/choose-rule.ts';
-import { withOverriddenExemptions } from '../rules/protection-requests.ts';
-import { isDeciding, isEnabled } from '../rules/rule.ts';
+import { effectiveCondition } from '../rules/protection-requests.ts';
+import { isDeciding, isEnabled, isQuestionRule, type Rule } from '../rules/rule.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 
 export type EvaluatedCondition =
@@ -53,7 +53,10 @@ export interface EvaluatedRule {
 /** Header fields from outside can be very long, and the beginning is enough. */
 const VALUE_CHARS_MAX = 300;
 
-/** Evaluates the enabled rules up to and including the one that decides. If rules were combined, `decidedBy` is not the first match. */
+/**
+ * Evaluates the enabled rules up to and including the one that decides, and then those that ask the sender, if the recipient was
+ * checked. If rules were combined, `decidedBy` is not the first match.
+ */
 export function explainRules(
   ruleSet: RuleSet,
   mail: MailFacts,
@@ -61,24 +64,29 @@ export function explainRules(
   overriddenRules: readonly string[] = [],
   decidedBy: string | null = null,
 ): EvaluatedRule[] {
-  const evaluated: EvaluatedRule[] = [];
   const definitions = compileDefinitions(ruleSet);
-  let isReached = decidedBy === null;
-  for (const rule of ruleSet.rules.filter(isEnabled)) {
-    const when = evaluate(withOverriddenExemptions(rule.when), mail, recipient, definitions);
-    const skipped = isSkipped(rule, overriddenRules);
-    evaluated.push({
+  const explainRule = (rule: Rule): EvaluatedRule => {
+    const when = evaluate(effectiveCondition(rule), mail, recipient, definitions);
+    return {
       rule: rule.name,
       holds: when.holds,
-      isLetPast: skipped,
+      isLetPast: isSkipped(rule, overriddenRules),
       when,
       isMonitor: rule.monitor || undefined,
       isPrecautionary: rule.precautionary || undefined,
-    });
+    };
+  };
+  const enabled = ruleSet.rules.filter(isEnabled);
+  const evaluated: EvaluatedRule[] = [];
+  let isReached = decidedBy === null;
+  for (const rule of enabled.filter((candidate) => !isQuestionRule(candidate))) {
+    const result = explainRule(rule);
+    evaluated.push(result);
     isReached ||= rule.name === decidedBy;
-    if (isReached && when.holds && !skipped && isDeciding(rule)) break;
+    if (isReached && result.holds && !result.isLetPast && isDeciding(rule)) break;
   }
-  return evaluated;
+  const questionRules = recipient.correspondent ? enabled.filter(isQuestionRule) : [];
+  return [...evaluated, ...questionRules.map(explainRule)];
 }
 
 function evaluate(

@@ -11,7 +11,7 @@ import { reason } from '../reasons.ts';
 import { DIRECTIONS } from '../rules/coverage.ts';
 import { isProtective } from '../rules/protection-downgrades.ts';
 import { confidentialConditions, requestConditions } from '../rules/protection-requests.ts';
-import { isDeciding, isEnforced, type Rule } from '../rules/rule.ts';
+import { isDeciding, isEnforced, isQuestionRule, type Rule } from '../rules/rule.ts';
 import { findActions, recipientAction } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
@@ -20,7 +20,7 @@ import { analyseConjuncts, coversAddresses } from './address-cover.ts';
 const NEARBY_RULES_MAX = 50; // Bounds the time for thousands of rules.
 
 export function findRedundantRules(ruleSet: RuleSet): RuleSetProblem[] {
-  const rules = [...ruleSet.rules.entries()].filter(([, rule]) => isEnforced(rule));
+  const rules = [...ruleSet.rules.entries()].filter(([, rule]) => isEnforced(rule) && !isQuestionRule(rule));
   /** How the rules so far encrypt on request. A later rule with other methods restricts them (combine-rules.ts). */
   const requestedEncryption = new Set<string>();
   const lists = compileNamedLists(ruleSet.lists);

@@ -8,11 +8,7 @@ import { type ExemptionKind, exemptionKind } from '../conditions/exemption-claus
 import { compileOperand } from '../conditions/named-lists.ts';
 import { conjuncts } from '../conditions/rule-overlap.ts';
 import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
-import {
-  confidentialConditions,
-  requestConditions,
-  withOverriddenExemptions,
-} from './protection-requests.ts';
+import { confidentialConditions, effectiveCondition, requestConditions } from './protection-requests.ts';
 import { isDeciding, isEnabled, isQuestionRule, type Rule } from './rule.ts';
 import { type ActionByName, findActions } from './rule-actions.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -102,7 +98,7 @@ function compileRule(rule: Rule, position: number, source: RuleSet, definitions:
   return {
     rule,
     position,
-    matches: compileCondition(withOverriddenExemptions(rule.when), definitions),
+    matches: compileCondition(effectiveCondition(rule), definitions),
     isConfidential: compileConfidentialTest(rule, definitions),
     searches: flattenConditions(rule.when).flatMap((condition) =>
       'content' in condition ? [getContentTest(condition.content, definitions).search] : [],
@@ -116,7 +112,7 @@ function compileExemptions({ rule, position }: CompiledRule, definitions: Defini
   return conjuncts(rule.when).flatMap((part, index) => {
     const kind = exemptionKind(part);
     if (!kind) return [];
-    const overridden = conjuncts(withOverriddenExemptions(rule.when))[index]!;
+    const overridden = conjuncts(effectiveCondition(rule))[index]!;
     return { kind, rule: rule.name, position, applies: compileCondition({ not: overridden }, definitions) };
   });
 }

@@ -3,7 +3,7 @@
  * it is combined with the next rule that matches (combine-rules.ts), so a request never reduces protection. Pure.
  */
 import type { Condition, SingleCondition } from '../conditions/condition.ts';
-import type { Rule } from './rule.ts';
+import { isQuestionRule, type Rule } from './rule.ts';
 import { deliversToRecipient, recipientAction } from './rule-actions.ts';
 import type { RuleSet } from './rule-set.ts';
 
@@ -63,11 +63,23 @@ export function needsRequest(condition: Condition, requests: readonly Condition[
   return requests.includes(condition);
 }
 
+/** The rule's condition as it is evaluated. */
+export const effectiveCondition = (rule: Rule): Condition =>
+  isQuestionRule(rule) ? withFirmExemptions(rule.when) : withOverriddenExemptions(rule.when);
+
+/** A request for protection overrides an exemption from encryption, but not one from being asked about recipients. */
+function withFirmExemptions(condition: Condition): Condition {
+  if ('all' in condition) return { all: condition.all.map(withFirmExemptions) };
+  if ('any' in condition) return { any: condition.any.map(withFirmExemptions) };
+  if ('exceptSender' in condition) return { not: { sender: condition.exceptSender } };
+  return 'exceptRecipient' in condition ? { not: { recipient: condition.exceptRecipient } } : condition;
+}
+
 /**
- * The condition as it is evaluated: a keyword or label that it tests overrides its exemptions. Those yield to commands and
+ * A keyword or label that the condition tests overrides its exemptions. Those yield to commands and
  * conversations by themselves.
  */
-export function withOverriddenExemptions(when: Condition): Condition {
+function withOverriddenExemptions(when: Condition): Condition {
   const requests = findRequests(when).filter(
     (request) => !('command' in request || 'protectedConversation' in request),
   );

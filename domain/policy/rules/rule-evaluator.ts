@@ -13,7 +13,7 @@ import { NEGATED_MATCH } from '../conditions/partial-match.ts';
 import { compileDefinitions, type Definitions } from '../conditions/rule-set-definitions.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import type { CompiledRule, CompiledRuleSet } from './compile.ts';
-import { withOverriddenExemptions } from './protection-requests.ts';
+import { effectiveCondition } from './protection-requests.ts';
 import type { RuleSet } from './rule-set.ts';
 
 interface Evaluation {
@@ -39,7 +39,7 @@ export function getEvaluator({ source: ruleSet }: CompiledRuleSet, rule: Compile
   if (cached) return cached;
   const definitions = definitionsByRuleSet.get(ruleSet) ?? compileDefinitions(ruleSet);
   definitionsByRuleSet.set(ruleSet, definitions);
-  const evaluator = compileEvaluator(withOverriddenExemptions(rule.rule.when), definitions);
+  const evaluator = compileEvaluator(effectiveCondition(rule.rule), definitions);
   evaluatorCache.set(rule, evaluator);
   return evaluator;
 }

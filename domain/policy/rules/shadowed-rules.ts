@@ -9,7 +9,7 @@ import type { Direction } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
 import { DIRECTIONS } from './coverage.ts';
-import { isDeciding, type Rule } from './rule.ts';
+import { isDeciding, isQuestionRule, type Rule } from './rule.ts';
 
 const RULES_PER_CONJUNCT_MAX = 200; // Nearly every rule has `direction: outgoing`; only the first ones are compared.
 
@@ -25,6 +25,7 @@ export function findShadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
   const earlier = new EarlierRules();
   const problems: RuleSetProblem[] = [];
   for (const [index, rule] of rules.entries()) {
+    if (isQuestionRule(rule)) continue;
     const directions = DIRECTIONS.filter((direction) => partialMatch(rule.when, { direction }) !== 'never');
     const analysed = { rule, index, directions, conjuncts: conjunctKeys(rule.when) };
     const shadowing = earlier.findCatchAll(analysed) ?? earlier.findSubsuming(analysed);

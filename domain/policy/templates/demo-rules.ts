@@ -2,6 +2,7 @@
  * The rules that a new gateway has in demo mode, so that the demo mailbox can show every method. They are ordinary rules,
  * limited to the sample domains, and never send a message unencrypted. Pure.
  */
+
 import type { Action } from '../actions.ts';
 import { SECURE_WORDS } from '../commands/foreign-keywords.ts';
 import { type Condition, referencedCommands } from '../conditions/condition.ts';
@@ -9,6 +10,7 @@ import { conjuncts } from '../conditions/rule-overlap.ts';
 import type { Rule } from '../rules/rule.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import { matchesAllOutgoing } from './outgoing-rules.ts';
+import { RECIPIENT_CHECK_FORMAT } from './recipient-check.ts';
 
 /** The domain of the sample users. */
 const SENDER_DOMAIN = 'example.org';
@@ -16,7 +18,7 @@ const SENDER_DOMAIN = 'example.org';
 export const DEMO_PATIENT_DOMAIN = 'patient.example';
 export const DEMO_PDF_RECIPIENT = `paula@${DEMO_PATIENT_DOMAIN}`;
 export const DEMO_WEBMAIL_RECIPIENT = `walter@${DEMO_PATIENT_DOMAIN}`;
-/** The log format that has everything these rules use. */
+/** The log format that has everything the encrypting rules use. */
 export const DEMO_RULES_FORMAT = 5;
 
 const NAME_PREFIX = 'Demo: ';
@@ -53,12 +55,21 @@ const DEMO_RULES: readonly Rule[] = [
   demoRule('marked [secure]', [{ sender: SENDER_DOMAIN }, { command: 'secure' }], KEY_OR_WEBMAIL),
 ];
 
-/** Inserts the demo rules above the general rule for outgoing mail. */
-export function withDemoRules(ruleSet: RuleSet): RuleSet {
+const DEMO_RECIPIENT_CHECK: Rule = {
+  name: `${NAME_PREFIX}check recipients`,
+  when: {
+    all: [{ direction: 'outgoing' }, { sender: SENDER_DOMAIN }, { command: 'secure' }, { lookAlike: true }],
+  },
+  passes: [{ actions: [{ do: 'askSender' }] }],
+};
+
+/** Inserts the demo rules that the log format allows. Those that encrypt go above the general rule for outgoing mail. */
+export function withDemoRules(ruleSet: RuleSet, format = RECIPIENT_CHECK_FORMAT): RuleSet {
+  const rules = ruleSet.rules.toSpliced(ruleSet.rules.findIndex(matchesAllOutgoing), 0, ...DEMO_RULES);
   return {
     ...ruleSet,
     commands: { secure: SECURE_COMMAND, ...ruleSet.commands },
-    rules: ruleSet.rules.toSpliced(ruleSet.rules.findIndex(matchesAllOutgoing), 0, ...DEMO_RULES),
+    rules: format >= RECIPIENT_CHECK_FORMAT ? [...rules, DEMO_RECIPIENT_CHECK] : rules,
   };
 }
 

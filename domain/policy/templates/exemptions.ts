@@ -1,5 +1,5 @@
 /**
- * Exempts senders or recipients from rules that encrypt. An exemption is a condition of each of these rules, not a rule of its own,
+ * Exempts senders or recipients from rules that encrypt or ask the sender. An exemption is a condition of each of these rules, not a rule of its own,
  * so it cannot take a message past any other rule (docs/development/adr/0055-exemptions-are-conditions.md). Pure.
  */
 import { checkAddressPatterns, parseAddressPatterns } from '#domain/formats/patterns/address-pattern.ts';
@@ -19,7 +19,7 @@ import { compileNamedLists, splitPatterns } from '../conditions/named-lists.ts';
 import { partialMatch } from '../conditions/partial-match.ts';
 import { isProtective } from '../rules/protection-downgrades.ts';
 import { findRequests, needsRequest } from '../rules/protection-requests.ts';
-import { isDeciding, isEnabled, type Rule } from '../rules/rule.ts';
+import { isDeciding, isEnabled, isQuestionRule, type Rule } from '../rules/rule.ts';
 import { isRecipientPass, recipientAction } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import { matchesAllOutgoing, rulesForOutgoing } from './outgoing-rules.ts';
@@ -40,11 +40,13 @@ export interface ExemptableRule {
   readonly encryptsAll: boolean;
   readonly isMonitor: boolean;
   readonly testsContent: boolean;
+  /** It asks the sender about doubtful recipients, and encrypts nothing. */
+  readonly asksSender: boolean;
 }
 
 const REMAINDER_NAME = 'Exempt mail';
 
-/** The enabled rules that encrypt outgoing mail without being asked to. */
+/** The enabled rules that encrypt outgoing mail without being asked to, or that ask its sender. */
 export function listExemptableRules({ rules }: RuleSet): ExemptableRule[] {
   const catchAll = rulesForOutgoing(rules).every(isProtective) ? rules.find(isCatchAll) : undefined;
   return rules.filter(isExemptable).map((rule) => ({
@@ -52,11 +54,14 @@ export function listExemptableRules({ rules }: RuleSet): ExemptableRule[] {
     encryptsAll: rule === catchAll,
     isMonitor: rule.monitor === true,
     testsContent: flattenConditions(rule.when).some((single) => 'content' in single),
+    asksSender: isQuestionRule(rule),
   }));
 }
 
 const isExemptable = (rule: Rule): boolean =>
-  isEnabled(rule) &&
+  isEnabled(rule) && (isQuestionRule(rule) || encryptsUnasked(rule));
+
+const encryptsUnasked = (rule: Rule): boolean =>
   recipientAction(rule, 'encrypt') !== undefined &&
   partialMatch(rule.when, { direction: 'outgoing' }) !== 'never' &&
   !needsRequest(rule.when, findRequests(rule.when)) &&

@@ -19,6 +19,24 @@ export function withRetainedContent(generated: RuleSet, published: RuleSet): Rul
   return Object.keys(lists).length > 0 ? { ...ruleSet, lists } : ruleSet;
 }
 
+/** Appends published rules as they are, with the definitions that they use. */
+export function withRetainedRules(ruleSet: RuleSet, rules: readonly Rule[], published: RuleSet): RuleSet {
+  const lists = { ...mentionedBy(rules, published.lists), ...ruleSet.lists };
+  const days = { ...mentionedBy(rules, published.days), ...ruleSet.days };
+  return {
+    ...ruleSet,
+    commands: { ...commandsUsedBy(rules, published), ...ruleSet.commands },
+    lists: Object.keys(lists).length > 0 ? lists : ruleSet.lists,
+    days: Object.keys(days).length > 0 ? days : ruleSet.days,
+    rules: [...ruleSet.rules, ...withUniqueNames(rules, ruleSet.rules, published)],
+  };
+}
+
+function commandsUsedBy(rules: readonly Rule[], { commands }: RuleSet): RuleSet['commands'] {
+  const names = rules.flatMap(({ when }) => referencedCommands(when));
+  return Object.fromEntries(Object.entries(commands).filter(([name]) => names.includes(name)));
+}
+
 /**
  * Keeps the known pictures, the word lists of the templates in use, and each enforced rule with an earlier template together
  * with the monitor rules for its update. They take the place of the wizard's own rule for that template, so that only an
@@ -56,15 +74,11 @@ function withRetainedTemplates(generated: RuleSet, published: RuleSet): RuleSet 
     otherRules.toSpliced(position, 0, ...retained.filter(({ precautionary }) => !precautionary)),
     retained.filter(({ precautionary }) => precautionary),
   );
-  const commands = retained.flatMap(({ when }) => referencedCommands(when));
   const lists = mergeLists(mentionedBy(retained, published.lists), mentionedBy(otherRules, ruleSet.lists));
   const days = mentionedBy(retained, published.days);
   return {
     ...ruleSet,
-    commands: {
-      ...Object.fromEntries(Object.entries(published.commands).filter(([name]) => commands.includes(name))),
-      ...generated.commands,
-    },
+    commands: { ...commandsUsedBy(retained, published), ...generated.commands },
     lists,
     days: Object.keys(days).length > 0 ? days : generated.days,
     rules,

@@ -10,6 +10,7 @@ import type { RuleSet } from '../rules/rule-set.ts';
 import { EMAIL_EXPECTED } from '../schema-problems.ts';
 import { UNNOTICED_ENCRYPTION, withContentTemplate } from './content-templates.ts';
 import { DEFAULT_RULE_SET } from './default-rule-set.ts';
+import { RECIPIENT_CHECKS, recipientCheckRule } from './recipient-check.ts';
 import { CONTENT_TEMPLATES } from './template-names.ts';
 
 /** The webmail choices differ in how the recipient signs in: with a code by email or by SMS, or with a password. */
@@ -52,6 +53,11 @@ export const ruleChoicesSchema = z.strictObject({
   withoutKey: z.enum(WITHOUT_KEY_CHOICES).default('webmail-email'),
   /** What happens to outgoing mail that need not be encrypted. */
   otherMail: z.enum(OTHER_MAIL_CHOICES).default('unchanged'),
+  /**
+   * When the sender of a protected message is asked to confirm a recipient. Default: `look-alike` for a new installation;
+   * otherwise the published rules that ask the sender stay as they are.
+   */
+  checkRecipients: z.enum(RECIPIENT_CHECKS).optional(),
   /** The addresses of external archives that receive the mail server's journal reports. */
   journalArchives: z.array(archiveAddress).max(ARCHIVES_MAX).default([]),
   /** Sends journal reports even without verified TLS, for an archive in your own network. By default they are quarantined. */
@@ -96,7 +102,7 @@ function outgoingRule(name: string, condition: Rule['when'] | null, actions: Act
 }
 
 export function ruleSetFromChoices(choices: RuleChoices, senderNames: SenderNames = LISTED_SENDERS): RuleSet {
-  const { always, keyword, senders, withoutKey } = choices;
+  const { always, keyword, senders, withoutKey, checkRecipients = 'off' } = choices;
   const encrypt: Action[] = [SIGN, { do: 'encrypt', ...METHODS[withoutKey], headers: 'copied' }];
   const hasSenders = senders.length > 0 && !always;
   const outgoing = outgoingRules(choices, encrypt, hasSenders ? senderNames : null);
@@ -109,6 +115,7 @@ export function ruleSetFromChoices(choices: RuleChoices, senderNames: SenderName
     rules: [
       ...journalRules(choices),
       ...DEFAULT_RULE_SET.rules.flatMap((rule) => (rule.name === 'Outgoing' ? outgoing : [rule])),
+      ...(checkRecipients === 'off' ? [] : [recipientCheckRule(checkRecipients)]),
     ],
   });
   const { encryptUnreadable } = choices;

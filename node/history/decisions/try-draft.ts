@@ -25,7 +25,13 @@ import { type Change, compareDecisions } from './changed-decision.ts';
 const RECIPIENTS_MAX = 200_000; // Bounds newsletters: the results must fit in memory and in one response.
 
 /** The values of `UnknownRecipient.asked` that are neither a header field nor an address. */
-const MISSING = { newerVocabulary: '*', directory: '*people', content: '*content', tls: '*tls' } as const;
+const MISSING = {
+  newerVocabulary: '*',
+  directory: '*people',
+  content: '*content',
+  tls: '*tls',
+  correspondents: '*correspondents',
+} as const;
 
 export interface DraftTestRequest {
   readonly published: RuleSet;
@@ -65,7 +71,7 @@ export interface UnknownRecipient {
   /**
    * The missing fact: a header field name; an address that the draft forwards to; `*` if the draft uses keywords newer
    * than the record; `*people` if no directory lookup was made because no rule needed one; `*tls` likewise for a
-   * domain's TLS policy; or `*content` for a search of the content that was not made.
+   * domain's TLS policy, and `*correspondents` for the history of the recipient; or `*content` for a search of the content that was not made.
    */
   readonly asked: string;
 }
@@ -204,6 +210,7 @@ function decidePlan({ compiled }: PreparedRuleSet, view: DecisionView): Recipien
   if (!mail.detectedFiles && needsDetectedTypes(compiled.source, mail, recipient))
     throw new NotRecordedError(MISSING.content);
   if (plan.reasons.some((step) => isTlsCause(step, 'notLookedUp'))) throw new NotRecordedError(MISSING.tls);
+  if (plan.needsCorrespondents === 'required') throw new NotRecordedError(MISSING.correspondents);
   return plan;
 }
 

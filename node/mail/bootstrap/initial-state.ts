@@ -58,5 +58,5 @@ async function ensureDemoDomain(ledger: LedgerPort, atMs: number): Promise<void>
 function initialRuleSet({ tryOut }: Settings): RuleSet {
   const format = maxReadableFormat();
   const ruleSet = defaultRuleSetForFormat(format);
-  return tryOut && format >= DEMO_RULES_FORMAT ? withDemoRules(ruleSet) : ruleSet;
+  return tryOut && format >= DEMO_RULES_FORMAT ? withDemoRules(ruleSet, format) : ruleSet;
 }

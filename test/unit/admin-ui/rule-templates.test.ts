@@ -1,4 +1,5 @@
 /** The editor's templates and the ready-made rules, on every rule set that the wizard can write. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { findOrderWarnings } from '#domain/policy/analysis/order-warnings.ts';
@@ -9,6 +10,7 @@ import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { withContentTemplate } from '#domain/policy/templates/content-templates.ts';
 import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
 import { listExemptableRules, withExemption } from '#domain/policy/templates/exemptions.ts';
+import { withRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
 import { findRuleDefaults } from '#domain/policy/templates/rule-defaults.ts';
 import {
   findWithoutKeyChoice,
@@ -29,7 +31,7 @@ const JOURNAL = { journalArchives: ['journal@archive.example'] };
 const ANSWERS: readonly (readonly object[])[] = [
   WITHOUT_KEY_CHOICES.map((withoutKey) => ({ withoutKey })),
   [{ always: true }, ...OTHER_MAIL_CHOICES.map((otherMail) => ({ otherMail }))],
-  [{ keyword: true }, { keyword: false }],
+  [{ keyword: true, checkRecipients: 'look-alike' }, { keyword: false }],
   [
     {},
     { content: ['health'] },
@@ -128,4 +130,13 @@ it('offers every template, unless the rules already do the same to all other mai
   assert.deepEqual(findRedundant({}), ['meetings']);
   assert.deepEqual(findRedundant({ otherMail: 'encrypt-if-possible' }), []);
   assert.deepEqual(findRedundant({ always: true }), ['department', 'group', 'senders', 'partner']);
+});
+
+it('adds the same recipient check as the command line', () => {
+  const ruleSet = ruleSetFromChoices(ruleChoicesSchema.parse({}));
+  const rule = { name: 'Check', ...ruleFromTemplate('recipients', findRuleDefaults(ruleSet.rules), ruleSet) };
+  assert.deepEqual(
+    ruleSet.rules.toSpliced(findRulePosition(ruleSet.rules, rule), 0, rule),
+    withRecipientCheck(ruleSet, 'Check')?.rules,
+  );
 });

@@ -4,6 +4,7 @@
  */
 
 import { CONDITION_KINDS, type Condition } from '#domain/policy/conditions/condition.ts';
+import type { CorrespondentFacts } from '#domain/policy/questions.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
@@ -11,6 +12,7 @@ import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
 import { dryRunMessage } from '#node/mail/pipeline/dry-run/dry-run-message.ts';
 import type { DryRunDecision } from '#node/mail/pipeline/dry-run/results.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
+import type { CorrespondentsRequest } from '#node/storage/trace/deliveries.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import { factsAbout } from '#test/support/node/mail/pipeline/known-users.ts';
 
@@ -83,12 +85,25 @@ export async function decide({ book, words }: Example): Promise<{ rule: string |
   return { rule: decisions[0]?.rule ?? null, output };
 }
 
-/** Every domain has DANE. There are no other calls, because no key servers are configured. */
-const callMain = (async (method: string, params: unknown) =>
-  method === 'tlsMethod'
-    ? { level: 'dane', cause: '' }
-    : method === 'facts'
-      ? factsAbout(params as FactsRequest)
-      : { sources: [], waitMs: 0 }) as CallMain;
+const describeCorrespondent = (address: string): CorrespondentFacts => ({
+  isKnown: address === 'bob@partner.example',
+  lookAlike: address.endsWith('@gmial.com') ? {} : undefined,
+});
+
+/** Every domain has DANE, and no key servers are configured. */
+const callMain = (async (method: string, params: unknown) => {
+  switch (method) {
+    case 'tlsMethod':
+      return { level: 'dane', cause: '' };
+    case 'facts':
+      return { ...factsAbout(params as FactsRequest), answerUrl: 'https://mail.example.org/' };
+    case 'correspondents':
+      return { recipients: (params as CorrespondentsRequest).recipients.map(describeCorrespondent) };
+    case 'answers':
+      return new Map();
+    default:
+      return { sources: [], waitMs: 0 };
+  }
+}) as CallMain;
 
 export const CONDITION_WORDS: readonly string[] = ['all', 'any', 'not', ...Object.keys(CONDITION_KINDS)];

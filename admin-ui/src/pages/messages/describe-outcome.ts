@@ -24,6 +24,7 @@ const STOPPING_KINDS: readonly Decided['kind'][] = [
   'decrypt-request',
   'recall-request',
   'recalled',
+  'discarded-by-sender',
 ];
 
 const ENCRYPTED_KINDS: readonly Decided['kind'][] = [
@@ -60,6 +61,11 @@ const DECISIVE_STEPS = [
   'step.profileRequiresEncryption',
   'step.otherOrganisation',
   'step.portalCopy',
+  'step.question.rule',
+  'step.question.doubt',
+  'step.question.confirmed',
+  'step.question.noPage',
+  'step.question.noAuthor',
 ];
 
 const isOfKind = ({ decided }: Outcome, kinds: readonly Decided['kind'][]): boolean =>
@@ -117,6 +123,8 @@ const isAwaitingLookup = (decided: Decided): boolean =>
 
 function sentenceName(decided: Decided, outcome: Outcome): string {
   if (isAwaitingLookup(decided)) return 'lookup';
+  if (decided.kind === 'held' && decided.why === 'awaits-sender' && outcome.trace.status === 'quarantined')
+    return 'awaits-sender';
   if (decided.kind === 'stripped') return `stripped-${decided.removed}`;
   if (decided.kind === 'held' && decided.why === 'held by rule' && decided.rule !== '') return 'held-by-rule';
   return decided.kind === 'mailbox' && isDelivered(outcome) ? 'mailbox-delivered' : decided.kind;
@@ -143,7 +151,7 @@ function describeDecision(outcome: Outcome, t: TFunction): string[] {
 function describeCauses({ trace, decided }: Outcome, t: TFunction): string[] {
   const steps = (trace.reasonCodes ?? []).filter((step) => typeof step !== 'string');
   const sentences = steps.flatMap((step) => {
-    const cause = toCause(step, decided?.rule);
+    const cause = toCause(step, decided);
     const text = cause && reasonText(cause, '', t);
     return text ? `${capitalise(text)}.` : [];
   });
@@ -151,9 +159,11 @@ function describeCauses({ trace, decided }: Outcome, t: TFunction): string[] {
 }
 
 /** The findings of other rules are left out, because they were too few to match. */
-function toCause(step: Step, rule: string | undefined): Step | null {
+function toCause(step: Step, decided: Decided | undefined): Step | null {
   if (step.code === 'content.found')
-    return step.params?.rule === rule ? { ...step, code: 'answer.found' } : null;
+    return step.params?.rule === decided?.rule ? { ...step, code: 'answer.found' } : null;
+  // A bounce already says so.
+  if (step.code === 'step.question.expired') return decided?.kind === 'held' ? step : null;
   if (step.code === 'step.demand.previewed') return { code: 'answer.demanded' };
   return DECISIVE_STEPS.some((code) => `${step.code}.`.startsWith(`${code}.`)) ? step : null;
 }

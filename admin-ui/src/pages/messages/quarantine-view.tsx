@@ -34,6 +34,7 @@ const KINDS = [
   'password',
   'damaged',
   'decision',
+  'sender',
 ] as const satisfies readonly QuarantineRow['kind'][];
 const AGES_HOURS = ['1', '24', '72', '168'] as const;
 

@@ -23,6 +23,7 @@ export const FINDINGS: ReadonlyMap<string, string> = new Map([
   ['(unreadable content)', 'unreadable'],
   ['(first decision)', 'firstDecision'],
   ['(bounce without key)', 'bounce'],
+  ['(recipient check)', 'recipientCheck'],
 ]);
 
 const PARTS_MAX = INPUTS.queue.heldEverywhere.limit.max;

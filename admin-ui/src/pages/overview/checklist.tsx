@@ -36,6 +36,7 @@ const PAGES = {
   'trust-store': ['/certificates/trusted', 'publicRoots.list'],
   dkim: ['/mail-flow/dkim', 'dkim.state'],
   'inbound-checks': ['/mail-flow/dkim', 'dkim.state'],
+  'recipient-checks': ['/rules', 'policy.state'],
   backup: ['/system/backup', 'backups.state'],
   alerts: ['/system/alarms', 'alarms.channels'],
   '2fa': ['/operators/sign-in', 'signIn.state'],

@@ -74,6 +74,7 @@ function toChip(kind: SingleKind, field: ConditionField, operand: unknown, t: TF
     case 'patterns':
     case 'command':
     case 'text':
+    case 'count':
       return { label, value: joinValues(operand) };
     case 'megabytes': {
       const megabytes = formatNumber(Number(operand) / MEGABYTE);
@@ -249,6 +250,8 @@ function describeParameters(action: Action, t: TFunction): (string | false | und
       return [action.text];
     case 'hold':
       return [action.reason];
+    case 'askSender':
+      return [t(`askAbout.${action.about ?? 'protected'}`)];
     case 'acknowledge':
     case 'nothing':
     case 'decrypt':

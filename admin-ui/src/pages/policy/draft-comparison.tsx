@@ -88,6 +88,7 @@ const UNKNOWN_REASON_KEYS: Readonly<Record<string, string>> = {
   '*': 'compare.older',
   '*content': 'compare.notSearched',
   '*tls': 'compare.tlsNotLookedUp',
+  '*correspondents': 'compare.notChecked',
   '*people': 'compare.notAsked',
 };
 

@@ -50,8 +50,12 @@ export function AddExemption({ draft }: { draft: Draft }) {
 }
 
 /** A rule for certain senders or recipients is deliberate, so an exemption from it must be too. */
-const defaultSelection = (choices: readonly ExemptableRule[]): string[] =>
-  choices.filter(({ testsContent }) => testsContent || choices.length === 1).map(({ name }) => name);
+function defaultSelection(choices: readonly ExemptableRule[]): string[] {
+  const encrypting = choices.filter(({ asksSender }) => !asksSender);
+  return encrypting
+    .filter(({ testsContent }) => testsContent || encrypting.length === 1)
+    .map(({ name }) => name);
+}
 
 function ExemptionDialog({ draft, onClose }: { draft: Draft; onClose(): void }) {
   const { t } = useTranslation();
@@ -110,7 +114,12 @@ function ExemptionDialog({ draft, onClose }: { draft: Draft; onClose(): void }) 
             </Stack>
           </Checkbox.Group>
           {isComplete && choices && (
-            <Consequence exemption={exemption} choices={choices} hasKeyword={hasKeyword} />
+            <>
+              <Consequence exemption={exemption} choices={choices} hasKeyword={hasKeyword} />
+              {choices.some(({ name, asksSender }) => asksSender && rules.includes(name)) && (
+                <Notice tone="warn">{t('exemptions.unchecked')}</Notice>
+              )}
+            </>
           )}
         </>
       )}
@@ -128,13 +137,16 @@ interface ConsequenceProps {
 /** Says what will leave unencrypted. */
 function Consequence({ exemption, choices, hasKeyword }: ConsequenceProps) {
   const { t } = useTranslation();
-  const { kind, addresses, rules } = exemption;
+  const { kind, addresses } = exemption;
+  const encrypting = choices.filter(({ asksSender }) => !asksSender);
+  const rules = exemption.rules.filter((rule) => encrypting.some(({ name }) => name === rule));
+  if (rules.length === 0) return null;
   const quote = (names: readonly string[]): string =>
     joinWords(
       names.map((word) => t('contentRule.summary.word', { word })),
       'disjunction',
     );
-  const remaining = choices.filter(({ name, isMonitor }) => !isMonitor && !rules.includes(name));
+  const remaining = encrypting.filter(({ name, isMonitor }) => !isMonitor && !rules.includes(name));
   const catchAll = remaining.find(({ encryptsAll }) => encryptsAll);
   if (catchAll)
     return <Notice tone="calm">{t('exemptions.stillEncrypted', { rules: quote([catchAll.name]) })}</Notice>;

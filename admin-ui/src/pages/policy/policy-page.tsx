@@ -28,6 +28,7 @@ import { type RuleEditing, useRuleEditing } from './editor/use-rule-editing.ts';
 import { AddExemption, ExemptionTable } from './exemptions.tsx';
 import { getLinkedRule } from './linked-rule.ts';
 import { type DraftAction, DraftDialog } from './publishing.tsx';
+import { isQuestionRule } from './question-rule.ts';
 import { RuleChanges } from './rule-changes.tsx';
 import { AddRuleMenu, RulePanel } from './rule-panel.tsx';
 import { RuleSetNotes } from './rule-set-findings.tsx';
@@ -251,10 +252,12 @@ function RulesTab({
 }) {
   const { t } = useTranslation();
   const { isDraft, workingDraft, editableDraft, saved, ruleSet } = shown;
+  const asksSenders = ruleSet.rules.some((rule) => isQuestionRule(rule) && !rule.disabled && !rule.monitor);
   return (
     <Stack gap="sm">
       {state.isCommon && !isDraft && <Notice tone="calm" title={t('organisation.usesCommon')} />}
       <WeakCiphersNotice ruleSet={ruleSet} />
+      {asksSenders && !state.hasAnswerPage && <Notice tone="calm">{t('rules.noAnswerPage')}</Notice>}
       {saved && !workingDraft?.isEdited && <AnalysisNotices saved={saved} draft={editableDraft} />}
       <RuleTable
         state={state}

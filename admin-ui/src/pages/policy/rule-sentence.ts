@@ -2,11 +2,13 @@
  * Describes a rule in a sentence: which mail, and what is done to it. Conditions become prepositional phrases and actions become
  * participles, which combine in the same order in every language. Options are left to the chips (describe-rule.ts).
  */
+
 import i18next, { type TFunction } from 'i18next';
 import type { Action, Condition, Pass, Rule } from '#ui/api/types.ts';
 import { conditionChips, describeCondition, truncate } from './describe-rule.ts';
 import { type ConditionKinds, flattenConjuncts } from './editor/condition-kinds.ts';
 import { listExemptions, readExemption } from './exemption-clauses.ts';
+import { isQuestionRule } from './question-rule.ts';
 
 export const joinWords = (words: readonly string[], type: 'conjunction' | 'disjunction'): string =>
   new Intl.ListFormat(i18next.language === 'en' ? 'en-GB' : i18next.language, { type }).format(words);
@@ -26,7 +28,7 @@ export function ruleSentence(
   { followsOthers = false }: SentenceOptions = {},
 ): string {
   const qualifiers = describeQualifiers(rule, kinds, t);
-  const scope = qualifiers.length === 0 && followsOthers ? 'otherMail' : 'mail';
+  const scope = qualifiers.length === 0 && followsOthers && !isQuestionRule(rule) ? 'otherMail' : 'mail';
   const mail = [t(`sentence.${scope}.${findDirection(rule) ?? 'any'}`), ...qualifiers].join(' ');
   const main = rule.passes.find(({ deliverTo }) => deliverTo === undefined) ?? rule.passes[0];
   if (!main) return mail;
@@ -70,7 +72,14 @@ function describeQualifiers(rule: Rule, kinds: ConditionKinds, t: TFunction): st
   ];
 }
 
-const FLAGS = ['protectedConversation', 'senderIsOurs', 'isBounce', 'isCalendar'];
+const FLAGS = [
+  'protectedConversation',
+  'senderIsOurs',
+  'isBounce',
+  'isCalendar',
+  'lookAlike',
+  'firstContact',
+];
 /** The commands that the setup defines. */
 const KNOWN_COMMANDS = ['secure', 'mistyped'];
 
@@ -81,6 +90,9 @@ function describePart(part: Condition, t: TFunction): string | null {
   if ('recipient' in part) return phrase('recipient', part.recipient);
   // The phrase for a list speaks of addresses.
   if (JSON.stringify(part).includes('"list:')) return null;
+  if ('any' in part) return describeAlternatives(part.any, t);
+  if ('visibleRecipientsOver' in part)
+    return phrase('visibleRecipientsOver', String(part.visibleRecipientsOver));
   if ('subjectContains' in part) return phrase('subjectContains', part.subjectContains);
   if ('command' in part)
     return phrase(KNOWN_COMMANDS.includes(part.command) ? part.command : 'command', part.command);
@@ -89,6 +101,13 @@ function describePart(part: Condition, t: TFunction): string | null {
     return phrase(`department.${part.attribute.of}`, part.attribute.matches);
   const [kind = '', operand] = Object.entries(part)[0] ?? [];
   return FLAGS.includes(kind) && operand === true ? phrase(kind) : null;
+}
+
+function describeAlternatives(members: readonly Condition[], t: TFunction): string | null {
+  const phrases = members.map((member) => describePart(member, t));
+  return phrases.length > 0 && phrases.every((phrase) => phrase !== null)
+    ? joinWords(phrases, 'disjunction')
+    : null;
 }
 
 /** A list that every version of each ready-made rule uses. */
@@ -152,6 +171,8 @@ function describeAction(action: Action, t: TFunction): string {
       });
     case 'alert':
       return t('sentence.do.alert', { value: action.to.join(', ') });
+    case 'askSender':
+      return t(`sentence.do.askSender.${action.about ?? 'protected'}`);
     case 'route':
       return t('sentence.do.route', { value: action.via });
     default:

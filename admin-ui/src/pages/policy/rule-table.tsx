@@ -30,6 +30,7 @@ import { uniqueName } from './editor/rule-templates.ts';
 import type { Draft } from './editor/use-draft.ts';
 import { withOptional } from './editor/with-optional.ts';
 import { getLinkedRule } from './linked-rule.ts';
+import { isQuestionRule } from './question-rule.ts';
 import { RuleChips, RuleSentence } from './rule-chips.tsx';
 import { useRuleHits } from './rule-hits.tsx';
 import { findDirection, ruleSentence } from './rule-sentence.ts';
@@ -52,7 +53,7 @@ function toRows(rules: readonly Rule[]): Row[] {
     const direction = findDirection(rule);
     const followsOthers =
       direction === undefined ? directions.size > 0 : directions.has(direction) || directions.has(undefined);
-    if (!rule.disabled && !rule.monitor) directions.add(direction);
+    if (!rule.disabled && !rule.monitor && !isQuestionRule(rule)) directions.add(direction);
     return { rule, index, key, followsOthers };
   });
 }

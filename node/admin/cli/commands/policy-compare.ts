@@ -125,6 +125,8 @@ function describeMissingFact(fact: string): string {
   if (fact === '*') return 'these messages predate a keyword that the draft uses';
   if (fact === '*tls') return "the TLS policy of the recipient's domain was not looked up at the time";
   if (fact === '*content') return 'their content was not searched for these conditions at the time';
+  if (fact === '*correspondents')
+    return 'these recipients were not checked at the time; use monitor mode instead';
   if (fact === '*people') return 'no directory was queried for these users at the time';
   return fact.includes('@')
     ? `the keys of ${fact} were not recorded`

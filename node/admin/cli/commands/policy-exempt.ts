@@ -17,9 +17,9 @@ const splitAddresses = (text: string): string[] =>
   text.includes('<') ? splitAddressInput(text) : splitList(text);
 
 export const exemptCommand = command({
-  summary: 'Exempt senders or recipients from rules that encrypt, in the draft',
+  summary: 'Exempt senders or recipients from rules that encrypt or check recipients, in the draft',
   details:
-    'RULE names a rule to exempt them from; without one, the command lists the choices. They are no longer exempt from any other rule. A subject command, the Encrypt button and a protected conversation always override an exemption.',
+    'RULE names a rule to exempt them from; without one, the command lists the choices. They are no longer exempt from any other rule. A subject command, the Encrypt button and a protected conversation always override an exemption from encryption.',
   args: { rules: optionalVariadicArg('RULE') },
   options: {
     sender: option('ADDRESSES', 'Senders whose mail is exempt', ''),
@@ -49,14 +49,16 @@ export const exemptCommand = command({
       throw new CommandFailed(remove ? 'There is no such exemption.' : 'This exemption already exists.');
     await api.policy.saveDraft.mutate({ organisation, book, version, reason });
     const mail = `mail ${sender ? 'from' : 'to'} ${printable(addresses.join(', '))}`;
-    const remaining = choices.filter(({ name, isMonitor }) => !isMonitor && !rules.includes(name));
+    const encrypting = choices.filter(({ asksSender }) => !asksSender);
+    const liftsEncryption = encrypting.some(({ name }) => rules.includes(name));
+    const remaining = encrypting.filter(({ name, isMonitor }) => !isMonitor && !rules.includes(name));
     print(
       { saved: true, rules },
       `saved as draft: ${mail} is ${remove ? 'no longer exempt' : `exempt from ${quoteNames(rules)}`}`,
-      !remove &&
+      liftsEncryption &&
         remaining.length > 0 &&
         `These rules can still encrypt it: ${quoteNames(remaining.map(({ name }) => name))}.`,
-      !remove &&
+      liftsEncryption &&
         !Object.hasOwn(book.commands, SECURE) &&
         'These rules do not define the keyword [secure], so it will not encrypt these messages.',
       'To apply it, run sealgate policy publish.',

@@ -46,8 +46,8 @@ export const templateCommands: Commands = {
 
   'policy add-template': command({
     summary: 'Add a ready-made rule to the draft',
-    details: `NAME is conversation, which encrypts replies to protected messages, or a content rule in monitor mode: ${CONTENT_TEMPLATES.join(', ')}. A content rule comes with a precautionary rule for weak evidence. Without a draft, it starts one from the published rules. If a rule has an earlier version of the template, the new rule is placed above it with the same actions, and the earlier one keeps applying.`,
-    args: { name: arg(oneOf([...CONTENT_TEMPLATES, 'conversation'] as const, 'NAME')) },
+    details: `NAME is conversation, which encrypts replies to protected messages; recipients, in monitor mode, which asks senders about doubtful recipients; or a content rule in monitor mode: ${CONTENT_TEMPLATES.join(', ')}. A content rule comes with a precautionary rule for weak evidence. Without a draft, it starts one from the published rules. If a rule has an earlier version of the template, the new rule is placed above it with the same actions, and the earlier one keeps applying.`,
+    args: { name: arg(oneOf([...CONTENT_TEMPLATES, 'conversation', 'recipients'] as const, 'NAME')) },
     options: {
       ruleName: option('TEXT', 'Name of the new rule'),
       passUnreadable: flag(
@@ -71,12 +71,13 @@ export const templateCommands: Commands = {
       const { name: rule, monitor, position } = added.find(({ precautionary }) => !precautionary)!;
       const { findTemplateUpdates } = await import('#domain/policy/templates/template-updates.ts');
       const updates = findTemplateUpdates(book).filter((update) => update.template === template);
-      const findings = template === 'conversation' ? [] : await api.policy.checkOcr.query();
+      const isContentRule = template !== 'conversation' && template !== 'recipients';
+      const findings = isContentRule ? await api.policy.checkOcr.query() : [];
       print(
         { saved: true, rule, position, findings },
         added.map(describeAddedRule),
         `To ${monitor ? 'start counting its matches' : 'apply it'}, run sealgate policy publish.`,
-        template === 'conversation' ? [] : SHORT_NOTES_WARNING,
+        isContentRule && SHORT_NOTES_WARNING,
         describeTemplateUpdates(updates, organisation),
         formatAlertLines(findings),
       );

@@ -83,6 +83,8 @@ function describeUnexpectedOutcome(
     return `Still quarantined: ${cause}. With --skip-rule, only the current rules apply, so it may be sent unencrypted.`;
   if (override === 'bounce')
     return `Still quarantined: ${cause}. With --skip-rule, the bounce is sent without its subject and text.`;
+  if (override === 'recipientCheck')
+    return `Still quarantined: ${cause}. With --skip-rule, it is sent without the sender's confirmation.`;
   if (override) return `Still quarantined: ${cause}. Use --skip-rule to override this finding.`;
   if (rule !== null) return `Still quarantined by the rule "${rule}". Use --skip-rule to skip that rule.`;
   if (parseQuarantineReason(why) === 'recipient-key-missing')

@@ -36,6 +36,12 @@ const WEAK_EVIDENCE_OUTCOMES = {
   webmail: 'goes to webmail, so a few in a hundred ordinary messages need a sign-in.',
 };
 
+const RECIPIENT_CHECKS = {
+  'look-alike': 'Senders confirm a protected message to a look-alike address or to many visible recipients.',
+  'first-contact': 'Senders confirm a protected message to a new address or to many visible recipients.',
+  off: null,
+};
+
 /** In the API, `tryOut` is demo mode and `book` is a rule set template. */
 const listSteps = (plan: Plan): string[] =>
   flatten([
@@ -66,6 +72,7 @@ const listSteps = (plan: Plan): string[] =>
     plan.encryption !== null && 'Rules written from your answers replace the published rules.',
     plan.weakEvidence !== null &&
       `If neither a key nor verified TLS is possible, a doubtful message ${WEAK_EVIDENCE_OUTCOMES[plan.weakEvidence]}`,
+    plan.checkRecipients !== null && RECIPIENT_CHECKS[plan.checkRecipients],
   ]);
 
 const formatPlan = (plan: Plan): string[] =>

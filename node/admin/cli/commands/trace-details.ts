@@ -165,7 +165,10 @@ function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
       return 'Processed as a recall request, and not delivered. The trace of the original message shows the result.';
     case 'recalled':
       return 'Recalled by the sender before delivery.';
+    case 'discarded-by-sender':
+      return 'Not sent: the sender was asked, and chose not to send it.';
     case 'held':
+      if (parseQuarantineReason(summary.why) === 'awaits-sender') return "Waiting for the sender's answer.";
       if (parseQuarantineReason(summary.why) === 'lookup-pending')
         return 'Waiting for a key or revocation lookup.';
       return `Quarantined${summary.rule === '' ? '' : ` by ${rule}`}: ${formatFailure(summary.why)}.`;

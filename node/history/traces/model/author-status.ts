@@ -3,6 +3,7 @@
 import type { DeliveryStatus, WaitCause } from '#domain/mail/notices/delivery-status.ts';
 import { causeOfFailure, causeOfStatus, type FailureCause } from '#domain/mail/notices/failure-cause.ts';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
+import { isDiscardedBySender } from './explain-outcome.ts';
 import type { DeliveryAttempt, RecipientTrace } from './trace-model.ts';
 
 /** A server's reply has no actor. */
@@ -32,11 +33,8 @@ export function findFailure(recipient: RecipientTrace): RecipientFailure | null 
       isByOperator: !AUTOMATIC_ACTORS.includes(attempt.by),
     };
   const deletion = actions.find(({ act }) => act === 'dropped');
-  const isDiscarded = recipient.reasonCodes?.some(
-    (step) => typeof step !== 'string' && step.code === 'step.question.discarded',
-  );
   return {
-    cause: isDiscarded ? 'discarded' : causeOfFailure(why),
+    cause: isDiscardedBySender(recipient) ? 'discarded' : causeOfFailure(why),
     atMs: deletion?.atMs ?? recipient.atMs,
     isBounced: end === 'back-to-sender',
     isByOperator: deletion !== undefined || why === 'returned-by-hand',

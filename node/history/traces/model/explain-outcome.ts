@@ -10,7 +10,7 @@ import {
   RECALLED_EARLY_REASON,
 } from '#domain/partners/webmail/recall-command.ts';
 import { findPrecautionaryRule } from '#domain/policy/planning/plan-precaution.ts';
-import { methodName, reason } from '#domain/policy/reasons.ts';
+import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
 import { ALREADY_PROCESSED } from '#node/mail/pipeline/contracts/report.ts';
 import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import { type CopyTrace, failureCause, mayBeDueToRule, type RecipientTrace } from './trace-model.ts';
@@ -42,6 +42,8 @@ export type OutcomeExplanation =
   | { readonly kind: 'decrypt-request'; readonly rule: string }
   /** A sender's request about an earlier message, or a message that was recalled in the quarantine. */
   | { readonly kind: 'recall-request' | 'recalled'; readonly rule: string }
+  /** The sender was asked about the recipient, and chose not to send the message. */
+  | { readonly kind: 'discarded-by-sender'; readonly rule: string }
   /** Quarantined or bounced. `why` is the cause, as a code or text from the trace. */
   | { readonly kind: 'held' | 'returned'; readonly why: string; readonly rule: string }
   | { readonly kind: 'deleted'; readonly rule: string };
@@ -83,16 +85,30 @@ export const isEncryptedBySender = (decision: RecipientDecision): boolean =>
 export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): boolean =>
   reasons.includes(ALREADY_PROCESSED);
 
+export const isDiscardedBySender = (decision: RecipientDecision): boolean =>
+  hasStep(decision, 'step.question.discarded');
+
+/** Whether a bounce is for a recipient whom the sender has not confirmed. */
+const isUnconfirmed = (why: string): boolean =>
+  why === 'recipient-not-confirmed' || why === 'confirmation-needed';
+
+/** The rules that asked the sender about the recipient. */
+export const listQuestionRules = (reasonCodes: readonly Reason[] = []): string[] =>
+  reasonCodes.flatMap((step) =>
+    typeof step !== 'string' && step.code === 'step.question.rule' ? [String(step.params?.rule)] : [],
+  );
+
 const ADDED_ENCRYPTION_STEPS = ['step.repeatsHiddenSubject', 'step.portalReply', 'step.visitorReply'];
 
 export function explainOutcome(decision: RecipientDecision): OutcomeExplanation {
   const { rule: name, end, why, reasons } = decision;
-  const rule = isRecallFailure(why) ? '' : (name ?? '');
+  const rule = isRecallFailure(why) || isUnconfirmed(why) ? '' : (name ?? '');
   if (end === 'hold') return { kind: 'held', why, rule: mayBeDueToRule(why) ? rule : '' };
   if (end === 'back-to-sender') return { kind: 'returned', why: failureCause({ rule: name, why }), rule };
   if (isDecryptRequest(decision)) return { kind: 'decrypt-request', rule };
   if (reasons.includes(RECALL_REQUEST_REASON)) return { kind: 'recall-request', rule: '' };
   if (reasons.includes(RECALLED_EARLY_REASON)) return { kind: 'recalled', rule: '' };
+  if (isDiscardedBySender(decision)) return { kind: 'discarded-by-sender', rule: '' };
   if (end === 'deleted') return { kind: 'deleted', rule };
   const protection = explainProtection(decision, rule);
   return explainPrecaution(decision, protection) ?? protection ?? explainNoProtection(decision, rule);

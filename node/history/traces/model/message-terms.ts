@@ -7,6 +7,7 @@ import { isSystemMailId, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { classifyProtection } from '#node/storage/trace/protection-label.ts';
 import { buildTrace } from './build-trace.ts';
 import { formatCorrespondentTerm, listCorrespondentTerms } from './correspondent-terms.ts';
+import { listQuestionRules } from './explain-outcome.ts';
 import { STATE_BY_STATUS } from './message-status.ts';
 import { isSentOutside, matchingEncryptionFilters, summarizeMessage } from './message-summary.ts';
 import { toNoticeTrace } from './recipient-notices.ts';
@@ -84,11 +85,13 @@ function* identifierValues({ received, decided, sent }: MessageRecords): Generat
 }
 
 function* decisionValues({ holds, decided }: MessageRecords): Generator<FieldValue> {
-  // A rule keeps its hit when an operator releases the message from its quarantine.
-  for (const { rule, organisation } of holds ?? []) yield* ruleValues(rule, organisation);
+  // A rule keeps its hit when the message leaves the quarantine.
+  for (const { rule, askedBy = [], organisation } of holds ?? [])
+    for (const name of [rule, ...askedBy]) yield* ruleValues(name, organisation);
   for (const { rule, ruleBook: ruleSet, copies, reasonCodes } of decided?.recipients ?? []) {
     yield* ruleValues(rule, ruleSet?.organisation);
     yield* ruleValues(findPrecautionaryRule(reasonCodes) ?? null, ruleSet?.organisation);
+    for (const name of listQuestionRules(reasonCodes)) yield* ruleValues(name, ruleSet?.organisation);
     for (const match of monitorMatches(reasonCodes)) {
       yield ['rule', match.rule];
       yield ['monitored', `${ruleSet?.organisation ?? FIRST_ORGANISATION} ${match.effect} ${match.rule}`];

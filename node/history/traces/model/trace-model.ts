@@ -5,7 +5,7 @@
  */
 
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
-import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
+import { parseQuarantineReason, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
@@ -239,8 +239,13 @@ function toListedVerdict(verdict: Verdict): ListedVerdict {
   };
 }
 
-/** A message is quarantined regardless of its rule while a lookup is pending, or if it fails the final check of its protection. */
-export function mayBeDueToRule(why: string): boolean {
-  const cause = parseQuarantineReason(why);
-  return cause !== 'lookup-pending' && cause !== 'below-floor';
-}
+/** For these causes, a message is quarantined regardless of the rule that decided its protection. */
+const CAUSES_WITHOUT_RULE: readonly QuarantineCause[] = [
+  'lookup-pending',
+  'below-floor',
+  'awaits-sender',
+  'unconfirmed-recipient',
+];
+
+export const mayBeDueToRule = (why: string): boolean =>
+  !CAUSES_WITHOUT_RULE.includes(parseQuarantineReason(why));

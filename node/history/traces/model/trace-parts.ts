@@ -8,6 +8,7 @@
 
 import { isTlsCause } from '#domain/policy/steps/verified-tls.ts';
 import { attemptOutcome } from './delivery-attempts.ts';
+import { listQuestionRules } from './explain-outcome.ts';
 import { mayBeDueToRule } from './trace-model.ts';
 import type {
   DecisionRecord,
@@ -66,15 +67,17 @@ function applyDecision(parts: MessageRecords, record: DecisionRecord): MessageRe
   const isDecided = ({ recipient }: { recipient: string }): boolean => redecided.has(recipient);
   const endedQuarantines = earlier
     .filter((entry) => entry.end === 'hold' && entry.atMs < record.atMs && isDecided(entry))
-    .map(
-      ({ atMs, recipient, why, rule, ruleBook: ruleSet }): EarlierQuarantine => ({
+    .map(({ atMs, recipient, why, rule, ruleBook: ruleSet, reasonCodes }): EarlierQuarantine => {
+      const askedBy = listQuestionRules(reasonCodes);
+      return {
         atMs,
         recipient,
         why,
         ...(rule !== null && mayBeDueToRule(why) && { rule }),
         ...(ruleSet && { organisation: ruleSet.organisation }),
-      }),
-    );
+        ...(askedBy.length > 0 && { askedBy }),
+      };
+    });
   const recipients = [
     ...earlier.filter((entry) => !isDecided(entry)),
     ...record.recipients.map((entry) => withEarlierNotices(withExtraCopies(entry, earlier), earlier)),

@@ -211,6 +211,8 @@ const earlierQuarantineSchema = z.object({
   /** The rule that quarantined it, and the organisation whose rules applied. */
   rule: z.string().optional(),
   organisation: z.string().optional(),
+  /** The rules that asked the sender. */
+  askedBy: z.array(z.string()).readonly().optional(),
 });
 export type EarlierQuarantine = z.infer<typeof earlierQuarantineSchema>;
 

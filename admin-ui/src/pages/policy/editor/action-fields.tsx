@@ -78,6 +78,16 @@ export function ActionFields({ action, onChange }: ActionProps) {
       return renderTextField('text', action.text ?? '', (value) =>
         onChange(withOptional(action, 'text', value)),
       );
+    case 'askSender':
+      return (
+        <OptionSelect
+          name="about"
+          topic="askAbout"
+          options={['protected', 'all']}
+          value={action.about ?? 'protected'}
+          onChange={(about) => onChange(withOptional(action, 'about', about === 'all' ? about : ''))}
+        />
+      );
     case 'hold':
       return renderTextField('reason', action.reason ?? '', (value) =>
         onChange(withOptional(action, 'reason', value)),

@@ -110,6 +110,10 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
           splitChars={[';', '\n']}
         />
       );
+    case 'count':
+      return (
+        <NumberField label={label} min={1} allowDecimal={false} value={Number(value)} onChange={onChange} />
+      );
     case 'megabytes':
       return (
         <NumberField

@@ -1,6 +1,7 @@
 /** Finds the position at which a new rule takes effect. */
 
 import type { Action, Condition, Rule } from '#ui/api/types.ts';
+import { isQuestionRule } from '../question-rule.ts';
 
 function groupMembers(condition: Condition): Condition[] | null {
   if ('all' in condition) return condition.all;
@@ -50,15 +51,17 @@ const isCatchAll = (condition: Condition): boolean =>
  * Returns the index at which to insert a rule so that it applies. A rule that blocks delivery goes first. A rule that always
  * encrypts goes above the exceptions and the general rules for its direction. Any other rule goes above the first general
  * rule that follows the stricter rules, so that it never overrides them. Precautionary rules at that place stay
- * below it, so that a new exemption applies to them too.
+ * below it, so that a new exemption applies to them too. A rule that asks the sender goes last.
  */
 export function findRulePosition(rules: readonly Rule[], rule: Rule): number {
+  if (isQuestionRule(rule)) return rules.length;
   if (blocksDelivery(rule)) return 0;
   const direction = requiredDirection(rule.when);
   const appliesInDirection = (when: Condition): boolean =>
     (requiredDirection(when) ?? direction) === direction;
   const competing = rules.filter(
-    ({ when, precautionary }) => !precautionary && (!direction || appliesInDirection(when)),
+    (other) =>
+      !other.precautionary && !isQuestionRule(other) && (!direction || appliesInDirection(other.when)),
   );
   const catchAllIndex = competing.findIndex(
     ({ when, disabled, monitor }) => !disabled && !monitor && isCatchAll(when) && appliesInDirection(when),

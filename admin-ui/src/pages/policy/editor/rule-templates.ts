@@ -3,6 +3,7 @@ import type { Action, Condition, Rule, RuleDefaults, RuleSet } from '#ui/api/typ
 import { NEW_CONTENT } from './content-condition.ts';
 
 const OUTGOING: Condition = { direction: 'outgoing' };
+const DOUBTFUL_RECIPIENT: Condition = { any: [{ lookAlike: true }, { visibleRecipientsOver: 20 }] };
 const EXECUTABLE_NAMES = '/\\.(exe|com|scr|bat|cmd|msi|js|vbs|ps1|lnk)$/';
 
 export const RULE_TEMPLATES = [
@@ -12,6 +13,7 @@ export const RULE_TEMPLATES = [
   'partner',
   'keyword',
   'content',
+  'recipients',
   'meetings',
   'attachment',
   'blank',
@@ -43,6 +45,8 @@ export function ruleFromTemplate(
       return encryptIf({ subjectContains: '' });
     case 'content':
       return { monitor: true, ...encryptIf({ content: NEW_CONTENT }) };
+    case 'recipients':
+      return { monitor: true, ...defineRule([{ do: 'askSender' }], OUTGOING, DOUBTFUL_RECIPIENT) };
     case 'meetings': {
       // Rules that encrypt all mail have no rule for the keyword above this one.
       const unlessMarked: Condition[] = Object.hasOwn(commands, 'secure')

@@ -74,7 +74,7 @@ function describeRemovals(plan: Plan, t: TFunction): Sentence[] {
 }
 
 export function describePlan(plan: Plan, state: SetupState, t: TFunction): string[] {
-  const { company, language, responsiblePersons, authority } = plan;
+  const { company, language, responsiblePersons, authority, checkRecipients } = plan;
   return [
     company && t('setup.plan.company', { name: company }),
     language &&
@@ -91,6 +91,7 @@ export function describePlan(plan: Plan, state: SetupState, t: TFunction): strin
     plan.crlUrl && t('setup.plan.crl', { url: plan.crlUrl }),
     ...describeSettings(plan, state, t),
     ...describeRules(plan, t),
+    checkRecipients && checkRecipients !== 'off' && t(`setup.plan.checkRecipients.${checkRecipients}`),
     ...describeWebmail(plan, t),
     ...describeRemovals(plan, t),
   ].filter((sentence): sentence is string => Boolean(sentence));

@@ -15,6 +15,7 @@ type FieldName =
   | 'withoutKey'
   | 'weakEvidence'
   | 'otherMail'
+  | 'checkRecipients'
   | 'journalArchives'
   | 'journalWithoutTls'
   | 'https'
@@ -74,11 +75,17 @@ function toWebmailAnswer({ https, proxies, directory, webmailUrl, webmailPort }:
   return { kind: 'acme', agreesToTerms: true, directory: directory.trim() || undefined, ...site };
 }
 
+/** An untouched default stays unanswered, so that it does not replace a rule which an operator has edited. */
+function toRecipientCheckAnswer({ checkRecipients }: Values, state: SetupState): Choices['checkRecipients'] {
+  const isUntouched = !state.encryption?.checkRecipients && checkRecipients === state.checkRecipients;
+  return isUntouched ? undefined : (checkRecipients as Choices['checkRecipients']);
+}
+
 export const encryptionQuestion: Question<FieldName> = {
   isTestable: false,
   isAnswered: ({ encryption, rules }) => Boolean(encryption ?? rules),
 
-  initialValues({ answers, encryption }) {
+  initialValues({ answers, encryption, checkRecipients }) {
     const choices = encryption ?? DEFAULT_CHOICES;
     const { webmail } = answers;
     return {
@@ -92,6 +99,7 @@ export const encryptionQuestion: Question<FieldName> = {
       withoutKey: choices.withoutKey,
       weakEvidence: choices.weakEvidence ?? 'unencrypted',
       otherMail: choices.otherMail,
+      checkRecipients: choices.checkRecipients ?? checkRecipients,
       journalArchives: choices.journalArchives.join(', '),
       journalWithoutTls: checkedIf(choices.journalWithoutTls === true),
       https: webmail?.kind ?? 'acme',
@@ -119,6 +127,7 @@ export const encryptionQuestion: Question<FieldName> = {
       sendsDoubtfulByWebmail(values) &&
         values.withoutKey === 'webmail-sms' && { name: 'weakEvidenceBySms', type: 'notice', tone: 'warn' },
       ...(usesBuiltInWebmail(values, state) ? webmailFields(values, state) : []),
+      radioField('checkRecipients', ['look-alike', 'first-contact', 'off']),
       textField('journalArchives', ['encryption.journalArchives'], ADVANCED),
       values.journalArchives !== '' && { ...checkbox('journalWithoutTls'), ...ADVANCED },
     ];
@@ -134,6 +143,7 @@ export const encryptionQuestion: Question<FieldName> = {
       withoutKey: values.withoutKey as Choices['withoutKey'],
       weakEvidence: sendsDoubtfulByWebmail(values) ? 'webmail' : undefined,
       otherMail: values.otherMail as Choices['otherMail'],
+      checkRecipients: toRecipientCheckAnswer(values, state),
       journalArchives: splitList(values.journalArchives),
       journalWithoutTls: values.journalWithoutTls === CHECKED,
     },

@@ -1,8 +1,9 @@
 /**
  * The daily quarantine digest: its settings and the job that sends it. Every gateway polls, and the one that records
- * the day sends the email. Nothing is sent if the quarantine is empty. `silent` lists the gateways that
- * did not respond.
+ * the day sends the email. It leaves out the messages that wait for their senders, and is not sent if there are no
+ * others. `silent` lists the gateways that did not respond.
  */
+
 import { existsSync } from 'node:fs';
 import type { Language } from '#domain/kernel/language.ts';
 import {
@@ -18,6 +19,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { sendInternalNotice } from '#node/mail/notices/send-notice.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
+import { countOperatorTasks } from './quarantined-messages.ts';
 import { quarantineQuerySchema } from './queue-protocol.ts';
 import type { ClusterQuarantineList, QueueService } from './queue-types.ts';
 
@@ -73,7 +75,7 @@ export function createDigestJob(deps: DigestDeps): () => Promise<void> {
     const quarantine = await deps.queue.listQuarantinedEverywhere(
       quarantineQuerySchema.parse({ limit: LISTED_MAX }),
     );
-    if (quarantine.total > 0) await sendDigest(deps, state.settings, now.day, quarantine);
+    if (countOperatorTasks(quarantine) > 0) await sendDigest(deps, state.settings, now.day, quarantine);
     // An unreachable gateway may have quarantined messages, so try again later.
     else if (quarantine.silent.length === 0) emptyDay = now.day;
   };
@@ -87,13 +89,15 @@ async function sendDigest(
 ): Promise<void> {
   const { node } = deps.settings;
   const atMs = deps.nowMs();
-  const command = { type: 'RecordDigestSent' as const, day, mails: quarantine.total, at: atMs };
+  const command = { type: 'RecordDigestSent' as const, day, mails: countOperatorTasks(quarantine), at: atMs };
   const meta = { requestId: `held|${node}|${atMs}`, actor: `node/${node}`, reason: 'daily', atMs };
   const result = await execute(deps.ledger, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM, command, meta);
   if (result.kind === 'refused' || result.events.length === 0) return; // Another gateway sends it.
   for (const to of settings.to) {
     const language = deps.models.users.findDomain(to)?.settings.language ?? 'en';
-    const subject = noticeTexts(language)('quarantineDigest.subject', { count: quarantine.total });
+    const subject = noticeTexts(language)('quarantineDigest.subject', {
+      count: countOperatorTasks(quarantine),
+    });
     await sendInternalNotice(deps, {
       to,
       subject,
@@ -107,6 +111,7 @@ function formatDigestLines(quarantine: ClusterQuarantineList, language: Language
   const t = noticeTexts(language);
   const lines: string[] = [];
   for (const { kind, mails: count } of quarantine.kinds) {
+    if (kind === 'sender') continue;
     const rows = quarantine.rows.filter((row) => row.kind === kind).slice(0, ROWS_PER_REASON_MAX);
     lines.push(t(`quarantineDigest.kinds.${kind}`));
     for (const row of rows) lines.push(`  ${formatRow(row, language, zone)}`);

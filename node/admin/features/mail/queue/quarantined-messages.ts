@@ -111,6 +111,10 @@ function matchesQuery(
   );
 }
 
+/** The number of messages in an unfiltered list that need an operator's attention. */
+export const countOperatorTasks = ({ total, kinds }: Pick<QuarantineList, 'total' | 'kinds'>): number =>
+  total - (kinds.find(({ kind }) => kind === 'sender')?.mails ?? 0);
+
 /** Merges the lists of several gateways. */
 export function mergeQuarantineLists(
   lists: readonly NamedList<QuarantineList>[],

@@ -6,6 +6,8 @@ import type { DrillReport } from '#domain/admin/system/drill-report.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isListenerChecked } from '#domain/mail/dkim/mail-checks.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
+import { isEnabled, isQuestionRule } from '#domain/policy/rules/rule.ts';
+import { isDemoRule } from '#domain/policy/templates/demo-rules.ts';
 import type { ConfigurationFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { getBackupStatus } from '#node/admin/features/system/backup/backup-status.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
@@ -101,6 +103,7 @@ export function checklistProblems(
     'trust-store': problemIf(!trustsExternalCas(checklistFacts), 'noRoots'),
     dkim: problemIf(domains.length === 0, 'noDomains') ?? problemWith(unsigned, 'unsigned'),
     'inbound-checks': reportedProblem('uncheckedListeners', 'unchecked'),
+    'recipient-checks': recipientCheckProblem(checklistFacts),
     backup: backupProblem(checklistFacts),
     alerts:
       problemIf(models.alertChannels.all().length === 0, 'noChannels') ??
@@ -120,6 +123,18 @@ export function checklistProblems(
 function unreachableProblem({ gateways }: ChecklistFacts): ChecklistProblem | null {
   const names = gateways.filter(({ facts }) => facts === null).map(({ name }) => name);
   return problemWith(names, 'unreachable');
+}
+
+function recipientCheckProblem({
+  models: { organisations, policy },
+}: ChecklistFacts): ChecklistProblem | null {
+  const checks = organisations.names().map((name) => {
+    const rules = policy.getEffective(name)?.book.rules ?? [];
+    return rules.filter((rule) => isEnabled(rule) && isQuestionRule(rule) && !isDemoRule(rule));
+  });
+  const isMissing = checks.some((rules) => rules.length === 0);
+  const isMonitored = checks.some((rules) => rules.every(({ monitor }) => monitor));
+  return problemIf(isMissing, 'recipientsUnchecked') ?? problemIf(isMonitored, 'recipientsMonitored');
 }
 
 function backupProblem({ models, settings, nowMs, gateways }: ChecklistFacts): ChecklistProblem | null {

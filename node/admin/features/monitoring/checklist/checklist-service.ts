@@ -8,6 +8,7 @@ import {
   checklistDecider,
 } from '#domain/admin/setup/checklist.ts';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
+import { RECIPIENT_CHECK_FORMAT } from '#domain/policy/templates/recipient-check.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { publishedFindings } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { readFailedRoutes } from '#node/admin/features/system/drill/route-check.ts';
@@ -103,8 +104,11 @@ export function createGoLiveChecklist(deps: ChecklistDeps) {
       const problems = checklistProblems(facts);
       const unneeded = findUnneededItems(facts);
       const { dismissed } = models.goLive;
-      // The setup almost always gives the CA a proper name, so `ca-name` is listed only while it is not done.
-      return CHECKLIST_ITEMS.filter((item) => item !== 'ca-name' || problems[item]).map((item) => {
+      const isHidden: Partial<Record<ChecklistItem, boolean>> = {
+        'ca-name': !problems['ca-name'], // The setup almost always gives the CA a proper name.
+        'recipient-checks': models.signIn.logFormat < RECIPIENT_CHECK_FORMAT,
+      };
+      return CHECKLIST_ITEMS.filter((item) => !isHidden[item]).map((item) => {
         const problem = problems[item];
         if (!problem) return { item, state: 'done', problem, notNeeded: unneeded[item] ?? null };
         return { item, state: dismissed.includes(item) ? 'dismissed' : 'open', problem, notNeeded: null };

@@ -1,6 +1,8 @@
 /** The numbers that the admin UI shows in its menu. */
+
 import { toApprovalViewer } from '#node/admin/features/access/approvals/approvals-router.ts';
 import type { ApprovalRow } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { countOperatorTasks } from '#node/admin/features/mail/queue/quarantined-messages.ts';
 import { quarantineQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import type { MissingGateways } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
@@ -15,7 +17,7 @@ export interface MenuCounter {
 
 /** A counter is null if the caller may not see the list that it counts, or if it cannot be determined. */
 export interface MenuCounters {
-  /** On all gateways. */
+  /** On all gateways, without the messages that wait for their senders. */
   readonly quarantined: MenuCounter | null;
   /** On all gateways. */
   readonly queued: MenuCounter | null;
@@ -53,9 +55,10 @@ export async function loadMenuCounters(ctx: AdminContext): Promise<MenuCounters>
       exactCounter((await services.approvals.list(toApprovalViewer(ctx))).filter(isCounted).length),
     );
   const [quarantined, queued, approvals, approved, expiring, alerts] = await Promise.all([
-    loadCounter('queue.heldEverywhere', async () =>
-      toCounter(await services.queue.listQuarantinedEverywhere(quarantineQuerySchema.parse({ limit: 1 }))),
-    ),
+    loadCounter('queue.heldEverywhere', async () => {
+      const list = await services.queue.listQuarantinedEverywhere(quarantineQuerySchema.parse({ limit: 1 }));
+      return toCounter({ ...list, total: countOperatorTasks(list) });
+    }),
     loadCounter('queue.queuedEverywhere', async () =>
       toCounter(await services.queue.listQueuedEverywhere(queuedQuerySchema.parse({ limit: 1 }))),
     ),

@@ -22,8 +22,9 @@ export function summarizeSpool(
     damaged: quarantineEntries.filter(({ holdId }) => isDamaged(holdId)).length,
     belowFloor: quarantineEntries.filter(({ cause }) => cause === 'below-floor').length,
     undecided:
-      quarantineEntries.filter((item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait).length +
-      quarantinedInQueue,
+      quarantineEntries.filter(
+        (item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait && item.cause !== 'awaits-sender',
+      ).length + quarantinedInQueue,
     freeBytes: disk.bavail * disk.bsize,
     freeBytesMin: settings.receive.freeBytesMin,
   };

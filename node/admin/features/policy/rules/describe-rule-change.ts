@@ -1,4 +1,5 @@
 /** Describes a change of the rule set for its approver, in the format of change-text.ts. New recipients of mail are listed first. Pure. */
+
 import { diffArrays } from 'diff';
 import { stringify } from 'yaml';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
@@ -9,6 +10,7 @@ import { isDeciding, isEnforced, type Rule } from '#domain/policy/rules/rule.ts'
 import { findActions } from '#domain/policy/rules/rule-actions.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
+import { findRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
 import { CHANGE_CHARS_MAX, formatMarkedField } from '#node/admin/server/api/change-text.ts';
 
 const DEFINITION_LABELS = { lists: 'List', commands: 'Command', days: 'Days' } as const;
@@ -41,6 +43,8 @@ function findWarnings(ruleSet: RuleSet): string[] {
   const warnings = findWeakenedRules(ruleSet).map(({ message }) => message);
   if (lacksConversationRule({ ...ruleSet, rules: ruleSet.rules.filter(isEnforced) }))
     warnings.push('Replies to protected messages can leave unencrypted');
+  if (findRecipientCheck(ruleSet.rules) === 'off')
+    warnings.push('Senders are no longer asked about doubtful recipients');
   if (ruleSet.conversationExceptions?.length)
     warnings.push(
       `Replies to encrypted messages from these senders can leave unencrypted: ${ruleSet.conversationExceptions.join(', ')}`,

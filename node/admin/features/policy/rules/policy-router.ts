@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { EXEMPTION_KINDS } from '#domain/policy/conditions/exemption-clauses.ts';
-import { ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
+import { type RuleSet, ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
 import { CONTENT_INDICATORS } from '#domain/policy/templates/content-indicators.ts';
 import { withContentTemplate } from '#domain/policy/templates/content-templates.ts';
 import { CONVERSATION_RULE_NAME, withConversationRule } from '#domain/policy/templates/conversation-rule.ts';
@@ -16,6 +16,7 @@ import {
   listExemptableRules,
   withExemption,
 } from '#domain/policy/templates/exemptions.ts';
+import { RECIPIENT_CHECK_NAME, withRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
 import { findRuleDefaults } from '#domain/policy/templates/rule-defaults.ts';
 import { nameLike } from '#domain/policy/templates/rule-names.ts';
 import { CONTENT_TEMPLATES } from '#domain/policy/templates/template-names.ts';
@@ -91,6 +92,12 @@ const plannedSettings = z.strictObject({
   pdf: pdfPolicySchema.optional(),
   domains: z.array(singleLineString(253)).max(DOMAINS_MAX).optional(),
 });
+
+/** A template gives null if the name of its rule is taken. */
+function requireAdded(book: RuleSet | null, rule: string): { book: RuleSet } {
+  if (book === null) throw new UnprocessableError(refusalText('policy.ruleNameTaken', { rule }));
+  return { book };
+}
 
 export const policyRouter = router({
   conditions: queryProcedure({
@@ -180,9 +187,8 @@ export const policyRouter = router({
     }),
 
   /**
-   * Returns the rule set with a ready-made rule. A content rule is in monitor mode, and comes with word lists and a
-   * precautionary rule. If a rule has
-   * the earlier version of the template, the new one is derived from it and placed above it. Saves nothing.
+   * Returns the rule set with a ready-made rule. All but `conversation` are in monitor mode. A content rule comes with word lists and a
+   * precautionary rule. If a rule has the earlier version of the template, the new one is derived from it and placed above it. Saves nothing.
    */
   withTemplate: queryProcedure({
     access: 'rules',
@@ -193,7 +199,7 @@ export const policyRouter = router({
     .input(
       z.strictObject({
         book: ruleSetSchema,
-        template: z.enum([...CONTENT_TEMPLATES, 'conversation']),
+        template: z.enum([...CONTENT_TEMPLATES, 'conversation', 'recipients']),
         ruleName: singleLineString(200).min(1).optional(),
         /** The name of a content template's precautionary rule. */
         precautionaryRuleName: singleLineString(200).min(1).optional(),
@@ -201,26 +207,23 @@ export const policyRouter = router({
         encryptUnreadable: z.boolean().optional(),
       }),
     )
-    .mutation(({ input }) => {
-      const updated =
-        input.template === 'conversation'
-          ? withConversationRule(input.book, input.ruleName)
-          : withContentTemplate(input.book, input.template, {
-              name: input.ruleName,
-              weakName: input.precautionaryRuleName,
-              encryptUnreadable: input.encryptUnreadable,
-            });
-      if (updated !== null) return { book: updated };
-      const defaultName =
-        input.template === 'conversation'
-          ? CONVERSATION_RULE_NAME
-          : nameLike(input.book.rules, CONTENT_INDICATORS[input.template].name);
-      throw new UnprocessableError(
-        refusalText('policy.ruleNameTaken', { rule: input.ruleName ?? defaultName }),
+    .mutation(({ input: { book, template, ruleName, precautionaryRuleName, encryptUnreadable } }) => {
+      if (template === 'conversation') {
+        const name = ruleName ?? CONVERSATION_RULE_NAME;
+        return requireAdded(withConversationRule(book, name), name);
+      }
+      if (template === 'recipients') {
+        const name = ruleName ?? nameLike(book.rules, RECIPIENT_CHECK_NAME);
+        return requireAdded(withRecipientCheck(book, name), name);
+      }
+      const options = { name: ruleName, weakName: precautionaryRuleName, encryptUnreadable };
+      return requireAdded(
+        withContentTemplate(book, template, options),
+        ruleName ?? nameLike(book.rules, CONTENT_INDICATORS[template].name),
       );
     }),
 
-  /** The rules from which a sender or recipient can be exempt: those that encrypt outgoing mail without being asked to. */
+  /** The rules from which a sender or recipient can be exempt: those that encrypt outgoing mail without being asked to, or ask its sender. */
   exemptableRules: queryProcedure({
     access: 'rules',
     scope: 'organisation',

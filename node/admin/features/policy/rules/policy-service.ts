@@ -47,7 +47,7 @@ interface CheckRequest extends RuleSetOwner {
 export type PolicyService = ReturnType<typeof policyService>;
 
 export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run' | 'findPictures'>) {
-  const { policy } = deps.models;
+  const { policy, webmail } = deps.models;
   return {
     async state({ organisation }: RuleSetOwner = {}): Promise<RuleSetState> {
       const owner = resolveOwner(deps, organisation);
@@ -59,6 +59,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run' | 
         draft,
         version,
         canUndo: previous !== null,
+        hasAnswerPage: webmail.servers().length > 0 && webmail.policy.url !== null,
       };
     },
     async saveDraft({ organisation, book, version }: VersionedRequest & { book: RuleSet }, actor: Actor) {

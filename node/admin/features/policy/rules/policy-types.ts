@@ -21,6 +21,8 @@ export interface RuleSetState {
   } | null;
   /** Whether there is a previously published rule set to return to. */
   readonly canUndo: boolean;
+  /** Whether senders can answer questions about recipients on a page. Otherwise they get a bounce with a confirmation code. */
+  readonly hasAnswerPage: boolean;
   /** The version of the rule set's stream. A command must name it, and is rejected if it has changed. */
   readonly version: number;
 }

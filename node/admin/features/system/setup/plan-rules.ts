@@ -2,11 +2,17 @@
 
 import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
 import { isSameJson } from '#domain/kernel/canonical-json.ts';
-import { isEnforced } from '#domain/policy/rules/rule.ts';
+import { isEnforced, isQuestionRule, type Rule } from '#domain/policy/rules/rule.ts';
 import { encryptsByWebmail } from '#domain/policy/rules/rule-actions.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isDemoRule, withoutDemoRules } from '#domain/policy/templates/demo-rules.ts';
-import { withRetainedContent } from '#domain/policy/templates/retained-content.ts';
+import {
+  findRecipientCheck,
+  RECIPIENT_CHECK_FORMAT,
+  type RecipientCheckChoice,
+  recipientCheckRule,
+} from '#domain/policy/templates/recipient-check.ts';
+import { withRetainedContent, withRetainedRules } from '#domain/policy/templates/retained-content.ts';
 import { findRuleLanguage, withRuleNamesIn } from '#domain/policy/templates/rule-names.ts';
 import { ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
@@ -39,12 +45,27 @@ interface RulesPlan {
 
 const UNCHANGED: RulesPlan = { ruleSet: null, removesDemoRules: false, findings: [] };
 
+/** What applies if the answers do not mention recipient checks: the published rules for them, or the default of a new installation. */
+function findUnansweredChecks({ settings, models }: ServiceDeps): Record<'retained' | 'added', Rule[]> {
+  const { published, previousPosition } = models.policy.get(null);
+  const retained = (published?.book.rules ?? []).filter((rule) => isQuestionRule(rule) && !isDemoRule(rule));
+  const isNew = settings.tryOut || previousPosition === null;
+  const addsDefault = isNew && retained.length === 0 && models.signIn.logFormat >= RECIPIENT_CHECK_FORMAT;
+  return { retained, added: addsDefault ? [recipientCheckRule('look-alike')] : [] };
+}
+
+export function findDefaultRecipientCheck(deps: ServiceDeps): RecipientCheckChoice {
+  const { retained, added } = findUnansweredChecks(deps);
+  return findRecipientCheck([...retained, ...added]);
+}
+
 /** An old answer never replaces rules that an operator has since published on a live gateway: they may protect more. */
 export function planRules(
-  { settings, models }: ServiceDeps,
+  deps: ServiceDeps,
   { answers, rulesAnsweredAt }: FirstRun,
   leavesDemo: boolean,
 ): RulesPlan {
+  const { settings, models } = deps;
   const { published, previousPosition } = models.policy.get(null);
   const generated = ruleSetFromAnswers(answers);
   if (!generated) {
@@ -53,8 +74,11 @@ export function planRules(
   }
   // Hit counts and exemptions refer to names, so rules that the setup wrote before keep their language.
   const language = findRuleLanguage(published?.book.rules ?? []) ?? answers.organisation?.language;
-  const named = withRuleNamesIn(generated, language);
-  const answeredRuleSet = published ? withRetainedContent(named, published.book) : named;
+  const { retained = [], added = [] } = answers.encryption?.checkRecipients ? {} : findUnansweredChecks(deps);
+  const named = withRuleNamesIn({ ...generated, rules: [...generated.rules, ...added] }, language);
+  const answeredRuleSet = published
+    ? withRetainedRules(withRetainedContent(named, published.book), retained, published.book)
+    : named;
   // Rules that an earlier release wrote from the same answers lack this option, and stay as they are.
   const { ignoreRedirectedPictures } = published?.book ?? {};
   if (published && isSameJson({ ...answeredRuleSet, ignoreRedirectedPictures }, published.book))

@@ -7,6 +7,7 @@ import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { findRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
 import type { ChangePlan } from '#node/admin/features/system/settings/plan-change.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
@@ -163,6 +164,7 @@ export async function planSetup(
     book: (ruleSet && answers.rules?.book) ?? null,
     encryption: (ruleSet && answers.encryption) ?? null,
     weakEvidence: ruleSet && findWeakEvidenceOutcome(ruleSet),
+    checkRecipients: ruleSet && findRecipientCheck(ruleSet.rules),
     findings,
     problems,
   };

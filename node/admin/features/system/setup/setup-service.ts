@@ -41,6 +41,7 @@ import {
 import type { Finding } from './findings.ts';
 import { readCurrentCa } from './plan-ca.ts';
 import { findAnsweredPersons } from './plan-responsible.ts';
+import { findDefaultRecipientCheck } from './plan-rules.ts';
 import { hasWorkingWebmail } from './plan-webmail.ts';
 import { formatServerName } from './probe-server.ts';
 import { sendTestMail } from './send-test-mail.ts';
@@ -79,6 +80,7 @@ export function setupService(deps: SetupDeps) {
       return {
         answers,
         encryption: toRuleChoices(answers),
+        checkRecipients: findDefaultRecipientCheck(deps),
         tryOut,
         hostname,
         domains,

@@ -2,6 +2,7 @@
 
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import type { RecipientCheckChoice } from '#domain/policy/templates/recipient-check.ts';
 import type { RuleChoices } from '#domain/policy/templates/rule-set-choices.ts';
 import type { RuleSetTemplate } from '#domain/policy/templates/template-names.ts';
 import type { RuleSetFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
@@ -12,6 +13,8 @@ export interface SetupState {
   readonly answers: Answers;
   /** The answer about encryption, also if it was given as a template in `answers.rules`. Null if there is none. */
   readonly encryption: RuleChoices | null;
+  /** What applies if `encryption.checkRecipients` is not given. */
+  readonly checkRecipients: RecipientCheckChoice;
   /** Whether to offer the setup: in demo mode, unless it was declined or the gateway was configured another way. */
   readonly isOffered: boolean;
   /** Whether the gateway runs in demo mode. */
@@ -90,6 +93,8 @@ export interface SetupPlan {
   readonly encryption: RuleChoices | null;
   /** What the new rules do with a doubtful message without a key or verified TLS. Null if no precautionary rule will apply. */
   readonly weakEvidence: NonNullable<RuleChoices['weakEvidence']> | null;
+  /** When the new rules ask the sender about a recipient. Null if the published rules stay. */
+  readonly checkRecipients: RecipientCheckChoice | null;
   /** What is missing or will not work. */
   readonly findings: readonly Finding[];
   /** The result of the configuration check for the planned state. It does not keep the plan from being applied. */

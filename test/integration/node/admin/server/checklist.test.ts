@@ -1,4 +1,5 @@
 /** The go-live checklist, computed from a real event log and from what another gateway reports. */
+
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { it, type TestContext } from 'node:test';
@@ -7,7 +8,12 @@ import { type BackupResult, backupDecider, backupStream } from '#domain/admin/ba
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { CHECKLIST_STREAM, type ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
+import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { recipientCheckRule } from '#domain/policy/templates/recipient-check.ts';
 import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import {
@@ -212,4 +218,23 @@ it('lists a server as lacking HTTPS if its certificate has expired, or is from t
     server('receive', 'none'),
   ];
   assert.deepEqual(serversWithoutHttps(rows, settings, 9), ['portal', 'publish']);
+});
+
+it('offers recipient checks from log format 6, and ticks them only while a rule enforces them', async (t) => {
+  const { parts, asActor, service, readItemState } = await setUp(t);
+  async function publish(...added: Rule[]): Promise<string> {
+    const book = { ...DEFAULT_RULE_SET, rules: [...DEFAULT_RULE_SET.rules, ...added] };
+    await perform(parts, ruleSetDecider, RULE_SET_STREAM, { type: 'SaveRuleSetDraft', book }, asActor());
+    await perform(parts, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleSetDraft' }, asActor());
+    return readItemState('recipient-checks');
+  }
+  assert.ok((await service.list()).every(({ item }) => item !== 'recipient-checks'));
+  await perform(parts, logFormatDecider, LOG_FORMAT_STREAM, { type: 'RaiseLogFormat', format: 6 }, asActor());
+  const check = recipientCheckRule('look-alike');
+  assert.equal(await publish(), 'recipientsUnchecked');
+  assert.equal(await publish({ ...check, monitor: true }), 'recipientsMonitored');
+  assert.equal(await publish(check), 'done');
+  assert.equal(await publish({ ...check, disabled: true }), 'recipientsUnchecked');
+  await service.dismiss({ item: 'recipient-checks' }, asActor());
+  assert.equal(await readItemState('recipient-checks'), 'dismissed');
 });

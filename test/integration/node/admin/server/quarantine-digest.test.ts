@@ -78,6 +78,7 @@ describe('the daily quarantine digest', () => {
     rows = [
       quarantineRow('anna@example.org'),
       { ...quarantineRow('eve@partner.example'), rule: '(virus found)' },
+      { ...quarantineRow('asked@example.org'), kind: 'sender' },
     ];
     await pollBoth();
     assert.equal((await readQueuedMessages()).length, 0, 'off until it is set');
@@ -92,6 +93,8 @@ describe('the daily quarantine digest', () => {
     assert.match(text, /To: <?olga@example\.org/);
     assert.match(text, /anna@example\.org/);
     assert.match(decodeQuotedPrintable(text), /example \(virus found\)/);
+    assert.match(text, /Subject: .*\(2\)/);
+    assert.doesNotMatch(decodeQuotedPrintable(text), /asked@/, 'it waits for its sender');
     gateway.advance(DAY_MS);
     rows = [];
     await pollBoth();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isProtective } from '#domain/policy/rules/protection-downgrades.ts';
-import type { Rule } from '#domain/policy/rules/rule.ts';
+import { isQuestionRule, type Rule } from '#domain/policy/rules/rule.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { isDemoRule, withDemoRules, withoutDemoRules } from '#domain/policy/templates/demo-rules.ts';
@@ -14,11 +14,15 @@ const withSecureRuleChanged = (change: Partial<Rule>): RuleSet => ({
   rules: DEMO.rules.map((rule) => (rule.name === 'Demo: marked [secure]' ? { ...rule, ...change } : rule)),
 });
 
-it('adds four valid rules that cause no warning and never send unencrypted', () => {
+it('adds five valid rules that cause no warning and never send unencrypted', () => {
   assert.deepEqual(parseRuleSet(DEMO), { ruleSet: DEMO, warnings: [] });
   const added = DEMO.rules.filter(isDemoRule);
-  assert.equal(added.length, 4);
-  assert.ok(added.every(isProtective));
+  assert.equal(added.length, 5);
+  assert.ok(added.every((rule) => isProtective(rule) || isQuestionRule(rule)));
+});
+
+it('asks no sender if the log format is too old for that', () => {
+  assert.equal(withDemoRules(DEFAULT_RULE_SET, 5).rules.some(isQuestionRule), false);
 });
 
 it('removes the demo rules and their subject command completely', () => {

@@ -126,8 +126,14 @@ describe('an exemption from every rule', () => {
 it('offers only the rules that encrypt without being asked to', () => {
   assert.deepEqual(listNames(fromChoices({})), []);
   assert.deepEqual(listExemptableRules(EVERYTHING), [
-    { name: 'Health data', encryptsAll: false, isMonitor: false, testsContent: true },
-    { name: 'Outgoing, always encrypted', encryptsAll: true, isMonitor: false, testsContent: false },
+    { name: 'Health data', encryptsAll: false, isMonitor: false, testsContent: true, asksSender: false },
+    {
+      name: 'Outgoing, always encrypted',
+      encryptsAll: true,
+      isMonitor: false,
+      testsContent: false,
+      asksSender: false,
+    },
   ]);
 });
 

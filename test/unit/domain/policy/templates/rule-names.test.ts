@@ -23,7 +23,7 @@ it('translates every name that the setup writes, and recognises the language aft
       senders: ['a@example.org'],
       journalArchives: ['b@archive.example'],
     }),
-    fromChoices({ always: true }),
+    fromChoices({ always: true, checkRecipients: 'look-alike' }),
     ruleSetTemplate('board-and-hr', ['a@example.org']),
   ];
   for (const ruleSet of ruleSets)
@@ -48,7 +48,7 @@ it('names a ready-made rule in the language of the others', () => {
 it("uses the setup's language, but does not rename the rules of an earlier setup", () => {
   const answers = answersSchema.parse({
     organisation: { name: 'Klinik', language: 'de', country: 'DE' },
-    encryption: {},
+    encryption: { checkRecipients: 'off' },
   });
   const planOver = (book: RuleSet): RuleSet | null => {
     const saved = { published: { book, by: 'system', atMs: 1 }, previousPosition: null };

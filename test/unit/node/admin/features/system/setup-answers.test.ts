@@ -29,6 +29,10 @@ describe('stored answers', () => {
       firstRunDecider.minSchemaVersion?.(answeredEvent({ encryption: { weakEvidence: 'webmail' } })),
       3,
     );
+    assert.equal(
+      firstRunDecider.minSchemaVersion?.(answeredEvent({ encryption: { checkRecipients: 'off' } })),
+      3,
+    );
   });
 
   it('have either a template or choices, whichever came last', () => {

@@ -1,9 +1,11 @@
 /** Describing a change of the rule set in words. */
+
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Rule } from '#domain/policy/rules/rule.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { recipientCheckRule } from '#domain/policy/templates/recipient-check.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { describeRuleChange } from '#node/admin/features/policy/rules/describe-rule-change.ts';
 
@@ -101,4 +103,14 @@ it('warns if conversations lose their protection', () => {
     /Senders can lift/,
   );
   assert.match(describeRuleChange(before, { ...before, conversationExceptions: ['*'] }), /Warning 1: .*: \*/);
+});
+
+it('warns if senders are no longer asked about doubtful recipients', () => {
+  const check = recipientCheckRule('look-alike');
+  const warns = (before: Rule[], after: Rule[]): boolean =>
+    /no longer asked/.test(describeRuleChange(withRules(...before), withRules(...after)));
+  for (const after of [[], [{ ...check, disabled: true }], [{ ...check, monitor: true }]])
+    assert.ok(warns([check], after));
+  assert.equal(warns([check], [check, PLAIN]), false);
+  assert.equal(warns([], [PLAIN]), false);
 });

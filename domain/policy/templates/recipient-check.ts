@@ -1,0 +1,41 @@
+/** The ready-made rule that asks senders about doubtful recipients (docs/reference/recipient-checks.md). Pure. */
+import { type Condition, flattenConditions } from '../conditions/condition.ts';
+import { VISIBLE_RECIPIENTS_DEFAULT } from '../questions.ts';
+import { isEnforced, isQuestionRule, type Rule } from '../rules/rule.ts';
+import type { RuleSet } from '../rules/rule-set.ts';
+
+/** Each includes a long list of visible recipients, and `first-contact` includes look-alikes. */
+export const RECIPIENT_CHECKS = ['look-alike', 'first-contact', 'off'] as const;
+export type RecipientCheckChoice = (typeof RECIPIENT_CHECKS)[number];
+
+/** The log format that has everything the rule uses. */
+export const RECIPIENT_CHECK_FORMAT = 6;
+
+export const RECIPIENT_CHECK_NAME = 'Check recipients';
+
+export function recipientCheckRule(check: Exclude<RecipientCheckChoice, 'off'>): Rule {
+  const doubts: Condition[] = [
+    check === 'look-alike' ? { lookAlike: true } : { firstContact: true },
+    { visibleRecipientsOver: VISIBLE_RECIPIENTS_DEFAULT },
+  ];
+  return {
+    name: RECIPIENT_CHECK_NAME,
+    when: { all: [{ direction: 'outgoing' }, { any: doubts }] },
+    passes: [{ actions: [{ do: 'askSender' }] }],
+  };
+}
+
+/** Adds the rule in monitor mode. It goes last, because it applies after the others. Returns null if a rule of that name exists. */
+export function withRecipientCheck(ruleSet: RuleSet, name: string): RuleSet | null {
+  if (ruleSet.rules.some((rule) => rule.name === name)) return null;
+  const { when, passes } = recipientCheckRule('look-alike');
+  return { ...ruleSet, rules: [...ruleSet.rules, { name, monitor: true, when, passes }] };
+}
+
+/** The choice that comes closest to what these rules enforce. */
+export function findRecipientCheck(rules: readonly Rule[]): RecipientCheckChoice {
+  const enforced = rules.filter((rule) => isEnforced(rule) && isQuestionRule(rule));
+  if (enforced.length === 0) return 'off';
+  const conditions = enforced.flatMap(({ when }) => flattenConditions(when));
+  return conditions.some((single) => 'firstContact' in single) ? 'first-contact' : 'look-alike';
+}
