@@ -95,8 +95,13 @@ const callMain = (async (method: string, params: unknown) => {
   switch (method) {
     case 'tlsMethod':
       return { level: 'dane', cause: '' };
-    case 'facts':
-      return { ...factsAbout(params as FactsRequest), answerUrl: 'https://mail.example.org/' };
+    case 'facts': {
+      const request = params as FactsRequest;
+      const visibleExternal = request.visibleRecipients?.filter(
+        (address) => !address.endsWith('@example.org'),
+      );
+      return { ...factsAbout(request), visibleExternal, answerUrl: 'https://mail.example.org/' };
+    }
     case 'correspondents':
       return { recipients: (params as CorrespondentsRequest).recipients.map(describeCorrespondent) };
     case 'answers':

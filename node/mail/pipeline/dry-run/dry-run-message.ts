@@ -14,7 +14,7 @@ import { getDirection } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { attachesKeys } from '#domain/policy/planning/plan-keys.ts';
-import { describePlan } from '#domain/policy/planning/result-text.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import { effectiveFacts } from '#domain/policy/planning/variants.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
@@ -24,13 +24,14 @@ import { classify, listMissingKeys } from '#node/mail/pipeline/classify/gather-f
 import type { RequestFacts, RuleSetRef } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
-import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
+import { withCorrespondentsForRules } from '#node/mail/pipeline/plan/correspondent-facts.ts';
 import { withContentFindings } from '#node/mail/pipeline/plan/search-content.ts';
 import { withSizeFacts } from '#node/mail/pipeline/plan/size-facts.ts';
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import { HeaderEndFinder, readHeader } from '#node/mail/receive/header-summary.ts';
 import type { DryRunFile, DryRunMail } from './described-mail.ts';
 import { type CopyDeps, dryRunCopies } from './dry-run-copies.ts';
+import { describeCheckedPlan, planWithRecipientChecks } from './dry-run-questions.ts';
 import type { DryRunDecision } from './results.ts';
 import { composedInput, type RawMessage, toSpooledMail } from './spooled-mail.ts';
 
@@ -113,17 +114,19 @@ export async function dryRunMessage(
   const authenticated = claimedResults
     ? withAuthentication(classification.mail, claimedResults)
     : classification.mail;
+  const withHistory = await withCorrespondentsForRules(authenticated, classification, { callMain });
   const classified = {
     ...classification,
-    mail: await withContentFindings(authenticated, getRuleSet, callMain),
+    mail: await withContentFindings(withHistory, getRuleSet, callMain),
   };
   const keySources = new Map<string, readonly string[]>();
   for (const [address, methods] of listMissingKeys(classified.mail, getRuleSet))
     keySources.set(address, (await callMain('keySources', { address, methods })).sources);
-  const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const withSizes = await withSizeFacts(classified.mail, classified, callMain);
   const withTls = await withTlsFacts(withSizes, classified, { callMain });
-  const recipients = planMessage(withTls, getRuleSet).map((plan) =>
+  const planned = await planWithRecipientChecks(withTls, classified, callMain);
+  const deps = { mail: planned.mail, facts: classified.facts, callMain };
+  const recipients = planned.plans.map((plan) =>
     describeRecipient(plan, keySources.get(plan.recipient) ?? [], candidate, {
       ...deps,
       ruleSet: getRuleSet(plan.recipient).source,
@@ -164,9 +167,11 @@ async function describeRecipient(
         : explainRules(ruleSet, effectiveFacts(facts, plan), recipient, [], plan.rule).map(toRuleResult),
     content: plan.content?.findings,
     copies: await dryRunCopies(plan, deps),
-    ...describePlan(plan),
+    ...describeCheckedPlan(plan),
   };
-  const signs = attachesKeys(plan) || plan.copies.some(({ protection }) => protection.sign !== null);
+  const confirmed = asIfConfirmed(plan);
+  const signs =
+    attachesKeys(confirmed) || confirmed.copies.some(({ protection }) => protection.sign !== null);
   return { organisation: recipient.organisation, signs, decision };
 }
 

@@ -3,7 +3,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { readConfirmationCodes } from '#domain/mail/confirmation-code.ts';
 import { isWrittenByPerson } from '#domain/mail/notices/notice.ts';
-import type { DecryptedMail } from '#domain/mail/stages.ts';
+import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Answer, QuestionFacts, QuestionTopic } from '#domain/policy/questions.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
@@ -12,14 +12,15 @@ import { questionId } from '#node/mail/questions/answers.ts';
 import { createConfirmationCode, digestList } from '#node/mail/questions/confirmation-codes.ts';
 
 type Facts = Pick<FactsResponse, 'answerUrl' | 'visibleExternal'>;
+type Keys = Pick<PipelinePorts['keys'], 'mac'>;
 
 /** `plans` were made without these facts. */
-export async function withQuestionFacts(
-  message: DecryptedMail,
+export async function withQuestionFacts<Mail extends ClassifiedMail>(
+  message: Mail,
   plans: readonly RecipientPlan[],
   facts: Facts,
-  { callMain, keys }: Pick<PipelinePorts, 'callMain' | 'keys'>,
-): Promise<DecryptedMail> {
+  { callMain, keys }: Pick<PipelinePorts, 'callMain'> & { readonly keys: Keys },
+): Promise<Mail> {
   const { spoolId, envelope } = message.header;
   const author = findPerson(message);
   const recorded = await callMain('answers', { spoolId });
@@ -57,7 +58,7 @@ export const createCode = (
   topic: QuestionTopic,
   recipient: string,
   { visibleExternal = [] }: Facts,
-  keys: PipelinePorts['keys'],
+  keys: Keys,
 ): Promise<string> =>
   createConfirmationCode(
     keys,
@@ -66,7 +67,7 @@ export const createCode = (
   );
 
 /** The author, if that is a person who reads the replies to this message. */
-function findPerson({ facts, entity }: DecryptedMail): string | null {
+function findPerson({ facts, entity }: ClassifiedMail): string | null {
   const isAutomatic = facts.automatic !== undefined || facts.isAutomaticResponse === true;
   const isApplication = facts.submittedBy !== undefined || !facts.senderIsOurs;
   if (facts.author === null || isAutomatic || isApplication) return null;

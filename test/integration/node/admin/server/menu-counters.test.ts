@@ -24,7 +24,7 @@ async function readCounters(t: TestContext, role: Role, queue: object): Promise<
 }
 
 const QUEUE = {
-  listQuarantinedEverywhere: async () => ({ total: 3, silent: [] }),
+  listQuarantinedEverywhere: async () => ({ total: 5, kinds: [{ kind: 'sender', mails: 2 }], silent: [] }),
   listQueuedEverywhere: async () => ({ total: 7, silent: ['gateway-2'] }),
 };
 
