@@ -7,8 +7,8 @@ import i18next, { type TFunction } from 'i18next';
 import type { Action, Condition, Pass, Rule } from '#ui/api/types.ts';
 import { conditionChips, describeCondition, truncate } from './describe-rule.ts';
 import { type ConditionKinds, flattenConjuncts } from './editor/condition-kinds.ts';
+import { isQuestionRule } from './editor/question-rule.ts';
 import { listExemptions, readExemption } from './exemption-clauses.ts';
-import { isQuestionRule } from './question-rule.ts';
 
 export const joinWords = (words: readonly string[], type: 'conjunction' | 'disjunction'): string =>
   new Intl.ListFormat(i18next.language === 'en' ? 'en-GB' : i18next.language, { type }).format(words);

@@ -1,7 +1,7 @@
 /** Finds the position at which a new rule takes effect. */
 
 import type { Action, Condition, Rule } from '#ui/api/types.ts';
-import { isQuestionRule } from '../question-rule.ts';
+import { isQuestionRule } from './question-rule.ts';
 
 function groupMembers(condition: Condition): Condition[] | null {
   if ('all' in condition) return condition.all;
