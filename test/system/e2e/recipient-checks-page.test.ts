@@ -27,10 +27,10 @@ const press = (name: string): Promise<void> =>
 
 async function publish(): Promise<void> {
   await press('Publish');
-  await stage.page.getByRole('dialog').getByText('There are no recent messages to check.').waitFor();
-  assert.equal(await stage.page.getByText('Check these rules').count(), 0);
-  await stage.page.getByRole('button', { name: 'Publish anyway' }).waitFor();
-  await stage.confirm('Publish anyway');
+  const dialog = stage.page.getByRole('dialog');
+  await dialog.getByLabel('Reason').fill('test');
+  await dialog.getByRole('button', { name: /^Publish/ }).click();
+  await dialog.waitFor({ state: 'detached' });
 }
 
 it('asks about look-alikes by default in the wizard, and about first contacts on request', async () => {
