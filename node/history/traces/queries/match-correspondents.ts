@@ -20,7 +20,7 @@ export async function matchCorrespondents(
   const isListConfirmed = (): boolean =>
     !!listDigest && !!author && histories.some((history) => history.hasList(scope, listDigest, author));
   // Indexing on every lookup would store each message in transit several times.
-  if (!recipients.every(isListed) || (listDigest && !isListConfirmed())) await own.catchUp();
+  if (!recipients.every(isListed) || (listDigest && !isListConfirmed())) await own.awaitDeliveries();
 
   const matches: CorrespondentMatches['matches'] = [];
   for (const address of recipients) {

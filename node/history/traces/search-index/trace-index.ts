@@ -9,11 +9,13 @@
  * rejection-index.ts, flow-copy.ts and change-log.ts.
  */
 
+import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { IsInternalAddress } from '#node/history/traces/flow/flow-counts.ts';
 import type { FlowHours } from '#node/history/traces/flow/flow-steps.ts';
 import type { MessageRecords } from '#node/history/traces/model/trace-records.ts';
+import { fileTag } from '#node/platform/files/file-tag.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { pruneChanges, type Row, type RowPage, readRowPage } from '#node/storage/trace/change-log.ts';
@@ -49,8 +51,8 @@ export interface TraceIndex {
   /** Loaded on first use. Unlike the other queries, it does not wait for the journals' new lines after that. */
   correspondents(): Promise<CorrespondentIndex>;
   findCorrespondence(scope: string, address: string): Promise<string[]>;
-  /** Indexes the journals' new lines. */
-  catchUp(): Promise<void>;
+  /** Resolves once the decisions and deliveries in the journals are indexed. */
+  awaitDeliveries(): Promise<void>;
   /** For a copy. */
   flowHours(sinceMs: number): Promise<FlowHours>;
   readRows(cursor: string): Promise<RowPage>;
@@ -79,8 +81,13 @@ export async function openTraceIndex(
   const writeLock = new Lock();
   let correspondents: CorrespondentIndex | null = null;
   const onWritten: OnWritten = (store, writes) => correspondents?.follow(store, writes);
+  let indexedTag: string | null = null;
   const catchUp = coalesceRuns((store) =>
-    writeLock.run(() => ingest(store, folders.journals, isInternalAddress, closeSignal, onWritten)),
+    writeLock.run(async () => {
+      const tag = readDeliveriesTag(folders.journals);
+      await ingest(store, folders.journals, isInternalAddress, closeSignal, onWritten);
+      indexedTag = tag;
+    }),
   );
   const ingestInBackground = (): Promise<void> =>
     database.use(catchUp).catch((error: Error) => {
@@ -127,7 +134,9 @@ export async function openTraceIndex(
     correspondents: async () =>
       correspondents ?? query((store) => writeLock.run(() => loadCorrespondents(store))),
     findCorrespondence: (scope, address) => query((store) => findCorrespondence(store, scope, address)),
-    catchUp: () => database.use(catchUp),
+    async awaitDeliveries() {
+      if (readDeliveriesTag(folders.journals) !== indexedTag) await database.use(catchUp);
+    },
     flowHours: (sinceMs) => database.use((store) => readFlowHours(store, sinceMs)),
     readRows: (cursor) => query((store) => readRowPage(store, COPIED_TRACE_PREFIXES, cursor)),
     writeRows: (rows) => query((store) => writeLock.run(() => writeCopiedRows(store, rows, onWritten))),
@@ -149,6 +158,9 @@ export async function openTraceIndex(
     },
   };
 }
+
+const readDeliveriesTag = (journals: string): string =>
+  ['protect', 'send'].map((journal) => fileTag(join(journals, `${journal}.jsonl`))).join();
 
 /** Allows only one run at a time. A caller waits for a run that started after its call. */
 function coalesceRuns(run: (store: Store) => Promise<void>): (store: Store) => Promise<void> {
