@@ -39,6 +39,7 @@ export const BENCHMARKS: Record<string, () => Promise<{ bench(): Promise<Result[
   queue: () => import('./queue.ts'),
   partners: () => import('./partners.ts'),
   traces: () => import('./traces.ts'),
+  correspondents: () => import('./correspondents.ts'),
   takeover: () => import('./takeover.ts'),
   'growth-recipients': () => import('./growth-recipients.ts'),
   'growth-size': () => import('./growth-size.ts'),

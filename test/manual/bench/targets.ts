@@ -154,6 +154,9 @@ const TARGETS: readonly Target[] = [
   atMost('P42', '', 100, 50),
   // Relaying with STARTTLS.
   atLeast('P43', '', null, 1.2),
+  // The recipient check with 100,000 correspondents, in milliseconds per recipient.
+  atMost('P44', 'check of', 1, 0.25),
+  atMost('P44', '', null, null),
   // Takeover of a dead gateway's messages, with 15 s leases.
   atMost('R9', '', 25, 20),
 ];
