@@ -18,13 +18,11 @@ import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
-import {
-  buildSampleNotice,
-  type NoticePreview,
-  type NoticePreviewRequest,
-  renderNoticePreview,
-} from './notice-preview.ts';
+import type { NoticePreview, NoticePreviewRequest } from './notice-preview.ts';
 import { buildTestMessage, queueTestMessage } from './test-notice.ts';
+
+/** The samples need the code and texts of every kind of email, so `web` starts without them. */
+const loadPreviews = () => import('./notice-preview.ts');
 
 function requireValid(template: NoticeTemplate): void {
   const [first] = findNoticeProblems(template);
@@ -85,6 +83,7 @@ export function noticesService(deps: ServiceDeps) {
     async preview(
       request: NoticePreviewRequest,
     ): Promise<NoticePreview & { readonly fromName?: string; readonly problems: readonly NoticeProblem[] }> {
+      const { renderNoticePreview } = await loadPreviews();
       return {
         ...renderNoticePreview(withBranding(request), deps.nowMs(), resolveTimeZone(settings), defaultUrls()),
         problems: findNoticeProblems(request.template),
@@ -101,6 +100,7 @@ export function noticesService(deps: ServiceDeps) {
       const to = parseAddressInput(recipientInput);
       const requestedDomain = parseTemplateDomain(request.domain);
       const domain = requestedDomain === ALL_DOMAINS ? firstDomain() : requestedDomain;
+      const { buildSampleNotice } = await loadPreviews();
       const sample = buildSampleNotice(
         { ...withBranding(request), domain },
         deps.nowMs(),
