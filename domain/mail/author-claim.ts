@@ -72,7 +72,7 @@ export function isBounce(entity: MimeEntity): boolean {
 }
 
 /** Recognises automatic replies from software that predates RFC 3834. */
-function isLegacyAutoReply({ header }: MimeEntity): boolean {
+export function isLegacyAutoReply({ header }: MimeEntity): boolean {
   if (/^auto_reply$/i.test(firstValue(header, 'precedence') ?? '')) return true;
   return header.fields.some(({ key }) => key === 'x-autoreply' || key === 'x-autorespond');
 }

@@ -1,6 +1,7 @@
 /** Ends a run of the pipeline: queues its copies, and reports what became of the message. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
+import { isLegacyAutoReply } from '#domain/mail/author-claim.ts';
 import { isAutomatic } from '#domain/mail/notices/notice.ts';
 import type { DecryptedMail, ReceivedMessage } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
@@ -94,11 +95,14 @@ function buildReport(
 }
 
 /** `auto-generated` alone does not count: applications set it on invoices as well as on acknowledgements. */
-const isAutomaticReply = ({ facts, entity: { header } }: Run['mail']): boolean =>
+const isAutomaticReply = ({ facts, entity }: Run['mail']): boolean =>
   facts.zone === 'inside' &&
-  (facts.automatic !== undefined ||
+  (facts.sender === null ||
+    facts.automatic !== undefined ||
+    isLegacyAutoReply(entity) ||
     facts.isAutomaticResponse === true ||
-    (isAutomatic(header) && ['in-reply-to', 'references'].some((name) => firstValue(header, name) !== null)));
+    (isAutomatic(entity.header) &&
+      ['in-reply-to', 'references'].some((name) => firstValue(entity.header, name) !== null)));
 
 /** A message whose structure cannot be parsed is never relayed unexamined: an administrator decides. */
 export async function quarantineUnparsed(

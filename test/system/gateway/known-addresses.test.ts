@@ -15,6 +15,12 @@ let gateway: Gateway;
 before(async () => {
   gateway = await runGateway();
   await addOurDomain(gateway, 'example.org');
+  const rules = [
+    { name: 'Outgoing', when: { direction: 'outgoing' }, passes: [{ actions: [{ do: 'nothing' }] }] },
+  ];
+  const { version } = await gateway.admin.query('policy.state');
+  await gateway.admin.mutate('policy.saveDraft', { book: { version: 1, commands: {}, rules }, version });
+  await gateway.admin.mutate('policy.publish', { version: version + 1, reason: 'test' });
 });
 
 after(() => gateway?.remove());
@@ -30,6 +36,7 @@ for (const [to, isKnown, envelopeSender, fields] of [
     ANNA,
     `From: ${ANNA}\r\nAuto-Submitted: auto-generated\r\nIn-Reply-To: <2@partner.example>`,
   ],
+  ['vacation@partner.example', false, ANNA, `From: ${ANNA}\r\nPrecedence: auto_reply`],
   ['redirect@partner.example', false, ANNA, 'From: stranger@elsewhere.example'],
 ] as const)
   it(`${isKnown ? 'knows' : 'does not know'} ${to} after the delivery`, async (t) => {
@@ -38,7 +45,7 @@ for (const [to, isKnown, envelopeSender, fields] of [
     const spoolId = reply.slice(reply.lastIndexOf(' ') + 1);
     await until(
       async () => (await gateway.admin.query('mails.get', { spoolId })).mail?.status === 'delivered',
-      60_000,
+      30_000,
       gateway.output,
     );
 
