@@ -26,7 +26,8 @@ const TLS_PENDING: TlsLookupResult = { level: null, cause: '', error: 'the looku
 
 export interface PreviewerPorts
   extends Pick<MailContext, 'models' | 'settings' | 'layout' | 'hostname' | 'nowMs'>,
-    Pick<LookupPorts, 'keys' | 'validator' | 'directory' | 'conversations'> {
+    Pick<LookupPorts, 'validator' | 'directory' | 'conversations'> {
+  readonly keys: LookupPorts['keys'] & PreviewPorts['keys'];
   /** The pipeline's own lookups. */
   readonly lookUp: Call<LookupRequests>;
   readonly hasCorrespondedWith: CorrespondenceCheck;
