@@ -38,8 +38,8 @@ export type RecipientOutcome = Outcome & {
 /** How the message was sent to one recipient, or why it was not. */
 type Outcome =
   | { readonly kind: 'pdf' | 'webmail'; readonly password: NoticePassword }
-  /** `inside`: delivered internally. `returned`: bounced. `held`: quarantined. */
-  | { readonly kind: 'inside' | 'returned' | 'held' | 'deleted' }
+  /** `inside`: delivered internally. `returned`: bounced. `held`: quarantined. `asked`: it waits for the sender's answer. */
+  | { readonly kind: 'inside' | 'returned' | 'held' | 'asked' | 'deleted' }
   | { readonly kind: 'smime' | 'openpgp' | 'tls' | 'clear'; readonly isSigned: boolean }
   /** The recipient was asked to choose a password; `until` in milliseconds since 1970. */
   | { readonly kind: 'registration'; readonly until: number }

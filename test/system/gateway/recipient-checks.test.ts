@@ -136,6 +136,7 @@ it('asks once about a typo, while the other recipients get the message', async (
   assert.match(text, /Did you mean anna\.berg@partner\.example\?/);
   assert.equal(links.length, 1);
   await waitForMail(internet, other);
+  await waitForMail(hospital, DOCTOR, name, 'It waits for your answer');
   assert.equal((await fetch(links[0])).status, 200);
   assert.deepEqual(
     (await listHeld(spoolId)).map(({ recipients }) => recipients),

@@ -36,6 +36,7 @@ export function toRecipientOutcome(
       ? { kind: 'registration', until: deferral.untilMs }
       : { kind: 'waiting' };
   }
+  if (quarantined?.questionWait) return { kind: 'asked' };
   if (quarantined || bounced) {
     const pdfPassword = pdf && describePdfPassword(pdf);
     const mailboxPassword = mailbox && describeMailboxPassword(mailbox);
