@@ -8,14 +8,21 @@ import type { Answer } from '#domain/policy/questions.ts';
 
 export const senderAnswersStream = (spoolId: string): string => `sender-answers/${spoolId}`;
 
-export type AnswerQuestion = Timed<{ type: 'AnswerQuestion'; question: string; answer: Answer }>;
-export type QuestionAnswered = Timed<{ type: 'QuestionAnswered'; question: string; answer: Answer }>;
+export type AnswerQuestion = Timed<{ type: 'AnswerQuestion'; questions: readonly string[]; answer: Answer }>;
+export type QuestionAnswered = Timed<{
+  type: 'QuestionAnswered';
+  questions: readonly string[];
+  answer: Answer;
+}>;
 
 /** The state maps question ids to their answers. */
 export const senderAnswersDecider: Decider<AnswerQuestion, QuestionAnswered, ReadonlyMap<string, Answer>> = {
   initialState: new Map(),
   schemas: { QuestionAnswered: 1 },
-  decide: ({ question, answer, at }, answers) =>
-    answers.has(question) ? accept() : accept({ type: 'QuestionAnswered', question, answer, at }),
-  evolve: (answers, { question, answer }) => new Map(answers).set(question, answer),
+  decide({ questions, answer, at }, answers) {
+    const open = questions.filter((question) => !answers.has(question));
+    return open.length === 0 ? accept() : accept({ type: 'QuestionAnswered', questions: open, answer, at });
+  },
+  evolve: (answers, { questions, answer }) =>
+    new Map([...answers, ...questions.map((question) => [question, answer] as const)]),
 };

@@ -21,5 +21,10 @@ export function findDoubts(rule: CompiledRule, { ruleSet, mail, recipient }: Pla
   else if (isKnown === false && conditions.some((single) => 'firstContact' in single))
     doubts.push({ topic: 'address', doubt: 'first-contact' });
   if (isLongList && !isListConfirmed) doubts.push({ topic: 'list', count });
-  return doubts.length > 0 || isLongList ? doubts : [{ topic: 'address', doubt: 'rule' }];
+  // An answer about the list does not settle another reason for which the rule matches.
+  const withoutList = { ...mail, visibleExternalCount: 0 };
+  const hasOtherReason = !isLongList || evaluateRule(ruleSet, rule, withoutList, recipient).match !== 'never';
+  if (hasOtherReason && !doubts.some(({ topic }) => topic === 'address'))
+    doubts.unshift({ topic: 'address', doubt: 'rule' });
+  return doubts;
 }

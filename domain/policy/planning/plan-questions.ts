@@ -78,7 +78,9 @@ function isInScope(
   { ruleSet, mail, recipient }: PlanContext,
 ): boolean {
   const ownCopies = plan.copies.filter((copy) => isRecipientsCopy(copy, plan.recipient));
-  if (plan.end.kind !== 'delivered' || ownCopies.length === 0) return false;
+  // A message that lacks a key may still send the author's keys.
+  if (plan.end.kind !== 'delivered') return plan.keysApart !== undefined;
+  if (ownCopies.length === 0) return false;
   if (findActions(rule.passes, 'askSender').some(({ about }) => about === 'all')) return true;
   if (!ownCopies.some(({ protection }) => isEncryptionRequired(protection))) return false;
   // Encryption that depends only on whether the recipient has a key says nothing about the content.
@@ -92,11 +94,11 @@ function isInScope(
 }
 
 /** Undefined if the history has been looked up, or cannot change the result. */
-function findCorrespondentNeed(
+export function findCorrespondentNeed(
   questionRules: readonly CompiledRule[],
   { ruleSet, mail, recipient }: PlanContext,
 ): RecipientPlan['needsCorrespondents'] {
-  if (recipient.correspondent) return undefined;
+  if (recipient.correspondent || getDirection(mail.zone, recipient.isOurs) !== 'outgoing') return undefined;
   const possibleMatches = (rule: CompiledRule): Set<string> =>
     new Set(
       POSSIBLE_CORRESPONDENTS.map(

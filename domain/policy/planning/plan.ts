@@ -120,7 +120,7 @@ export interface RecipientPlan {
   readonly awaitsLookup?: Reason;
   /** The open questions for which the copies are withheld (plan-questions.ts). */
   readonly questions?: readonly Question[];
-  /** The result of the other rules, which those questions or their answers have replaced. */
+  /** The result of the other rules, which those questions, their answers or a wait for the history have replaced. */
   readonly withheld?: Pick<RecipientPlan, 'copies' | 'end'>;
   /** The questions that the sender has answered with `send`. */
   readonly confirmed?: readonly QuestionTopic[];

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { senderAnswersDecider, senderAnswersStream } from '#domain/mail/quarantine/sender-answers.ts';
 import type { Answer, QuestionTopic } from '#domain/policy/questions.ts';
-import { execute, loadState, nodeMeta } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, execute, loadState, nodeMeta } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const ID_CHARS = 16;
@@ -20,8 +20,7 @@ interface AnswerRequest {
   /** The question's id. */
   readonly question: string;
   readonly answer: Answer;
-  /** Absent if the gateway itself answers, with `expired`. */
-  readonly author?: string | undefined;
+  readonly author: string;
 }
 
 /** The same on every gateway. All recipients of a message share the question about its list. */
@@ -42,22 +41,34 @@ export async function recordAnswer(
   ports: AnswerPorts,
   { spoolId, question, answer, author }: AnswerRequest,
 ): Promise<Answer> {
-  const atMs = ports.nowMs();
   // Includes the answer, or the log would take a competing answer for a repetition of this one.
   const requestId = `answer|${spoolId}|${question}|${answer}`;
-  const meta =
-    author === undefined
-      ? nodeMeta(ports.node, requestId, 'the sender did not answer in time', atMs)
-      : { requestId, actor: `sender/${author}`, reason: 'on the answer page', atMs };
-  const command = { type: 'AnswerQuestion', question, answer, at: atMs } as const;
-  const result = await execute(
-    ports.ledger,
-    senderAnswersDecider,
-    senderAnswersStream(spoolId),
-    command,
-    meta,
-  );
-  const recorded = result.kind === 'done' ? result.state.get(question) : undefined;
+  const meta = { requestId, actor: `sender/${author}`, reason: 'on the answer page', atMs: ports.nowMs() };
+  const recorded = (await record(ports, spoolId, [question], answer, meta)).get(question);
   if (recorded === undefined) throw new Error('the answer was not recorded');
   return recorded;
+}
+
+/** Answers those of the questions that are still open with `expired`. Rejects with the event log's errors. */
+export async function expireQuestions(
+  ports: AnswerPorts,
+  spoolId: string,
+  questions: readonly string[],
+): Promise<void> {
+  const requestId = `answer|${spoolId}|${hash('sha256', questions.join()).slice(0, ID_CHARS)}|expired`;
+  const meta = nodeMeta(ports.node, requestId, 'the sender did not answer in time', ports.nowMs());
+  await record(ports, spoolId, questions, 'expired', meta);
+}
+
+async function record(
+  { ledger }: AnswerPorts,
+  spoolId: string,
+  questions: readonly string[],
+  answer: Answer,
+  meta: CommandMeta,
+): Promise<ReadonlyMap<string, Answer>> {
+  const command = { type: 'AnswerQuestion', questions, answer, at: meta.atMs } as const;
+  const result = await execute(ledger, senderAnswersDecider, senderAnswersStream(spoolId), command, meta);
+  if (result.kind !== 'done') throw new Error('the answer was not recorded');
+  return result.state;
 }

@@ -35,6 +35,8 @@ export interface SentRecipient {
   /** Absent without a trace. */
   readonly delivery?: DeliveryStatus;
   readonly waitCause?: WaitCause | undefined;
+  /** The `topic` of a copy that waits for its sender's answer. */
+  readonly waitingTopic?: string | undefined;
   readonly hasUnverifiedBounce?: true | undefined;
   readonly copies: readonly OnlineCopy[];
   readonly readAtMs: number | null;
@@ -75,7 +77,7 @@ type NoticeProgress = 'untried' | 'delivered' | 'undelivered';
 /** A message without a trace is null. All reject with `unavailable` while `web` is not running. */
 export interface SentMessages {
   byId(spoolId: string): Promise<SentMessage | null>;
-  /** The latest webmail message with this topic. */
+  /** The latest message with this topic that is in webmail or waits for its sender. */
   byTopic(query: TopicQuery): Promise<SentMessage | null>;
   /** The message that a request by subject command means. Also rejects with `unavailable` while that cannot be told yet. */
   latest(query: LatestQuery): Promise<SentMessage | null>;

@@ -193,6 +193,21 @@ it('asks one question about a long list, which does not settle a typo in it', as
   assert.equal((await waitForQuestion(again.name)).links.length, 1, 'the list is remembered');
 });
 
+it('lets the sender recall a waiting copy by its subject, after which no answer sends it', async () => {
+  const typo = 'frida@gmial.com';
+  const { name, spoolId } = await send([typo]);
+  const { links } = await waitForQuestion(name);
+  const mail = `From: ${DOCTOR}\r\nTo: ${typo}\r\nSubject: {recall} ${name}\r\n\r\n`;
+  await submit(gateway.insidePort, { from: DOCTOR, to: [typo], mail });
+  await waitUntil(async () => /recalled/i.test(await (await fetch(links[0])).text()));
+  await answerQuestion(links[0], 'send');
+  const [{ holdId }] = await listHeld(spoolId);
+  const release = ['quarantine', 'release', holdId, '--skip-rule', '--reason', 'checked by phone'];
+  assert.match((await cli('--config', gateway.settingsFile)(...release)).err, /was deleted/);
+  await waitForEnd(spoolId, /recalled/i);
+  assert.deepEqual(listMail(internet, typo), []);
+});
+
 it('leaves the mail of an application to the responsible person, who can release it', async () => {
   const typo = 'ben@gmial.com';
   const { spoolId } = await send([typo], { fields: 'Auto-Submitted: auto-generated\r\n' });
@@ -233,10 +248,13 @@ it('reminds once, and then bounces or keeps what cannot bounce, even if the rule
 
   await restartLater(REMIND_AFTER_MS + HOUR_MS);
   await waitUntil(() => listQuestions().length === 2);
+  await waitForMail(hospital, RESPONSIBLE, message.spoolId); // The author is not a known user.
 
   await restartLater(EXPIRE_AFTER_MS + HOUR_MS);
   await waitForMail(hospital, DOCTOR, message.name, 'Action: failed', 'cleo@gmail.com');
-  await waitForMail(hospital, RESPONSIBLE, withoutReports.spoolId);
+  await waitUntil(
+    async () => (await listHeld(withoutReports.spoolId))[0]?.reason === 'unconfirmed-recipient',
+  );
   await serversInSync(gateway, [BUILT_IN]);
   await answerQuestion(links[0], 'send');
   await waitForEnd(message.spoolId, /did not answer in time/);

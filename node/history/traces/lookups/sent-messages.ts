@@ -71,8 +71,7 @@ export function createSentMessageFinder(traces: Traces): SentMessages {
         const message = await byId(spoolId);
         // The search also matches a Message-ID, which the sender chooses, and the beginning of an address.
         const match = message?.recipients.find(
-          ({ address, copies }) =>
-            addressKey(address) === addressKey(recipient) && copies.some((copy) => copy.topic === topic),
+          (sent) => addressKey(sent.address) === addressKey(recipient) && hasTopic(sent, topic),
         );
         if (message && match) return { ...message, recipients: [match] };
       }
@@ -80,6 +79,9 @@ export function createSentMessageFinder(traces: Traces): SentMessages {
     },
   };
 }
+
+const hasTopic = ({ copies, waitingTopic }: SentRecipient, topic: string): boolean =>
+  waitingTopic === topic || copies.some((copy) => copy.topic === topic);
 
 const isSameAddress = (a: string | null | undefined, b: string): boolean =>
   addressKey(a ?? '') === addressKey(b);
@@ -104,15 +106,16 @@ async function findLatest(traces: Traces, query: LatestQuery): Promise<SentMessa
   return null;
 }
 
-/** A trace has the author and the topic only once the message is in webmail. */
+/** A trace has the author only once the message is in webmail, and the topic also while it waits for its sender. */
 function isMeantBy(
   { author, sender, topic }: LatestQuery,
-  { copies, status }: SentRecipient,
+  sent: SentRecipient,
   hasSameSender: boolean,
 ): 'yes' | 'no' | 'unknown' {
+  const { copies, status, waitingTopic } = sent;
   if (topic !== null) {
-    if (copies.some((copy) => copy.topic === topic)) return 'yes';
-    return hasSameSender && status === 'waiting' ? 'unknown' : 'no';
+    if (hasTopic(sent, topic)) return 'yes';
+    return hasSameSender && status === 'waiting' && !waitingTopic ? 'unknown' : 'no';
   }
   if (copies.some((copy) => isSameAddress(copy.author, author))) return 'yes';
   if (!hasSameSender) return 'no';
@@ -174,6 +177,7 @@ function toSentRecipient(trace: RecipientTrace): SentRecipient {
     status: isLost ? 'not-sent' : sendStatus,
     delivery: toDeliveryStatus(trace),
     waitCause: findWaitCause(trace),
+    waitingTopic: trace.waitingTopic,
     hasUnverifiedBounce: trace.hasUnverifiedBounce,
     copies: toOnlineCopies(ownCopies.length > 0 ? ownCopies : copies),
     readAtMs: mailbox.find(({ act }) => act === 'read' || act === 'answered')?.atMs ?? null,

@@ -88,7 +88,7 @@ function* decisionValues({ holds, decided }: MessageRecords): Generator<FieldVal
   // A rule keeps its hit when the message leaves the quarantine.
   for (const { rule, askedBy = [], organisation } of holds ?? [])
     for (const name of [rule, ...askedBy]) yield* ruleValues(name, organisation);
-  for (const { rule, ruleBook: ruleSet, copies, reasonCodes } of decided?.recipients ?? []) {
+  for (const { rule, ruleBook: ruleSet, copies, reasonCodes, waitingTopic } of decided?.recipients ?? []) {
     yield* ruleValues(rule, ruleSet?.organisation);
     yield* ruleValues(findPrecautionaryRule(reasonCodes) ?? null, ruleSet?.organisation);
     for (const name of listQuestionRules(reasonCodes)) yield* ruleValues(name, ruleSet?.organisation);
@@ -97,6 +97,7 @@ function* decisionValues({ holds, decided }: MessageRecords): Generator<FieldVal
       yield ['monitored', `${ruleSet?.organisation ?? FIRST_ORGANISATION} ${match.effect} ${match.rule}`];
     }
     yield ['organisation', ruleSet?.organisation];
+    yield ['message', waitingTopic];
     for (const { protection, webmail } of copies) {
       yield ['left', classifyProtection(protection)];
       yield ['message', webmail?.topic];

@@ -97,6 +97,8 @@ export interface RecipientTrace {
   /** The cause of a quarantine or bounce, as a code or text. */
   readonly why: string;
   readonly copies: readonly CopyTrace[];
+  /** While the copy waits for its sender's answer: a digest of the author and the subject. */
+  readonly waitingTopic?: string | undefined;
   /** The operators' actions while the message was quarantined. */
   readonly acts: readonly QuarantineActionTrace[];
   /** Webmail events, oldest first. Absent if the message did not go to webmail. */

@@ -92,6 +92,7 @@ const decidedSchema = z.looseObject({
         .array(z.object({ purpose: z.enum(NOTICE_PURPOSES), queueId: z.string(), to: z.string() }))
         .optional(),
       earlierNotices: z.array(z.object({ purpose: z.enum(NOTICE_PURPOSES), message: z.string() })).optional(),
+      waitingTopic: z.string().optional(),
       isConfirmed: z.boolean().optional(),
       confirmedList: z.string().optional(),
       /** If absent, the time of the message's latest decision. */

@@ -9,7 +9,11 @@ import type { PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { withCorrespondentsForRules } from '#node/mail/pipeline/plan/correspondent-facts.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
-import { waitForDirectory, withFailedLookups } from '#node/mail/pipeline/plan/pending-lookups.ts';
+import {
+  requireCorrespondents,
+  waitForDirectory,
+  withFailedLookups,
+} from '#node/mail/pipeline/plan/pending-lookups.ts';
 import { withRequiredContent } from '#node/mail/pipeline/plan/search-content.ts';
 import { storeTlsReport } from '#node/mail/tls-reports/store-report.ts';
 import { findKeys } from './find-keys.ts';
@@ -27,10 +31,9 @@ export async function classifyWithKeys(
     requestFacts({ ...request, spoolId: parsed.header.spoolId, logHead: parsed.header.logHead });
   const gather = async (request: typeof requestFacts): Promise<Classified<PolicySnapshot>> => {
     const classified = await classify(parsed, request, lookUpUsers, documents, pdfKeys);
-    return {
-      ...classified,
-      mail: await withCorrespondentsForRules(classified.mail, classified, { callMain }),
-    };
+    const mail = await withCorrespondentsForRules(classified.mail, classified, { callMain });
+    requireCorrespondents(mail, (recipient) => classified.getPolicy(recipient).ruleSet);
+    return { ...classified, mail };
   };
   const initial = await gather(requestFactsInOrder);
   const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).ruleSet;

@@ -47,6 +47,8 @@ export interface RecipientReport {
   /** The queued notices that the recipient needs to open the message. Always present for a message in webmail. */
   readonly notices?: readonly QueuedNotice[];
   readonly earlierNotices?: readonly EarlierNotice[];
+  /** While the copy waits for its sender's answer: the digest by which a recall finds it. */
+  readonly waitingTopic?: string | undefined;
   /** The sender has confirmed the address. */
   readonly isConfirmed?: true | undefined;
   /** The digest of the visible recipients, if the sender has confirmed that they may see each other. */

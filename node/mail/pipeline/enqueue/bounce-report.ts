@@ -87,7 +87,7 @@ export async function buildBounce(
     sender,
     envid: dsn.envid ?? null,
     arrivalMs: redirectedReply?.atMs ?? message.header.session.receivedAtMs,
-    nowMs: message.header.session.receivedAtMs,
+    nowMs: message.header.requeuedAtMs ?? message.header.session.receivedAtMs,
     timeZone,
     messageId: `<${id}@${ports.settings.hostname}>`,
     boundary: `dsn-${id}`,

@@ -17,7 +17,7 @@ import { formatProtectionLabel } from '#node/storage/trace/protection-label.ts';
 import { lacksSigningKey } from './bounce-report.ts';
 import type { NeededNotices } from './needed-notices.ts';
 import type { QueueIdsByCopy } from './queue-ids.ts';
-import { createWebmailTracer } from './webmail-copies.ts';
+import { createWebmailTracer, findWaitingTopic } from './webmail-copies.ts';
 
 type CopyReport = RecipientReport['copies'][number];
 
@@ -30,6 +30,7 @@ export async function buildRecipientReports(
   const copies = await describeCopies(message, queueIds, ports);
   const getResult = indexRecipientResults(message);
   const missingSigner = await explainMissingSigner(message, ports);
+  const waitingTopic = await findWaitingTopic(message, ports);
   return message.plans.map((plan) => ({
     ...buildRecipientReport(
       plan,
@@ -39,6 +40,7 @@ export async function buildRecipientReports(
       missingSigner,
     ),
     ...neededNotices.forRecipient(plan.recipient),
+    waitingTopic: getResult(plan.recipient).quarantined?.questionWait && waitingTopic,
     isConfirmed: plan.confirmed?.includes('address') || undefined,
     confirmedList: plan.confirmed?.includes('list') ? message.visibleListDigest : undefined,
   }));

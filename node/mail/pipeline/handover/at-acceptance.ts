@@ -19,6 +19,7 @@ import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { withCorrespondentsForRules } from '#node/mail/pipeline/plan/correspondent-facts.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { type FirstDecisions, toFirstDecision } from '#node/mail/pipeline/plan/first-decisions.ts';
+import { requireCorrespondents } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import { withRequiredContent } from '#node/mail/pipeline/plan/search-content.ts';
 import { withSizeFacts } from '#node/mail/pipeline/plan/size-facts.ts';
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
@@ -57,6 +58,7 @@ export async function reconstructDecisions(
   // A fact that is absent at acceptance, such as one about the conversation, keeps its present value.
   const accepted = { ...message, ...context.mail, facts: { ...message.facts, ...context.mail.facts } };
   const checked = await withCorrespondentsForRules(accepted, context, ports);
+  requireCorrespondents(checked, getRuleSet);
   const searched = await withRequiredContent(checked, getRuleSet, ports.callMain);
   const withSizes = await withSizeFacts(searched, context, ports.callMain);
   // Questions are left to the new decision, because there is no telling whether they were asked.

@@ -1,5 +1,7 @@
 /** Puts the open questions about a message to its author: in one email with a link for each, or in the bounce. */
 
+import { addressKey } from '#domain/formats/address/address.ts';
+import { listBatvOriginals } from '#domain/formats/address/batv.ts';
 import { removeCommands } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
@@ -118,7 +120,8 @@ async function explainBounce(
   { keys }: PipelinePorts,
 ): Promise<BouncedRecipient> {
   if (!plan?.questions || author === null) return entry;
-  const isAuthor = sender?.toLowerCase() === author.toLowerCase();
+  const senders = sender === null ? [] : [sender, ...listBatvOriginals(sender)];
+  const isAuthor = senders.some((address) => addressKey(address) === addressKey(author));
   const parts: Parameters<typeof explainUnconfirmed>[1][] = [];
   for (const question of listQuestions(plan))
     parts.push({

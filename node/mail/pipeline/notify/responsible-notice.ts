@@ -23,12 +23,11 @@ import { computeAlertMac, isOwnAlert } from './alert-mark.ts';
 import { composeNotice } from './compose-notice.ts';
 import type { MessageWithoutNotices } from './recipient-outcome.ts';
 
-/** These end without an operator's help. */
+/** These end without anyone's help. */
 const PASSING_CAUSES: readonly QuarantineCause[] = [
   'lookup-pending',
   'directory-pending',
   'invitation-pending',
-  'awaits-sender',
 ];
 
 export async function buildResponsibleNotices(
@@ -114,6 +113,8 @@ function listStopped({ quarantined, bounced, plans }: MessageWithoutNotices): St
   return [
     ...quarantined
       .filter(({ reason }) => !PASSING_CAUSES.includes(parseQuarantineReason(reason)))
+      // An author who is not a known user, and needs a reminder, may be an application.
+      .filter(({ questionWait }) => questionWait?.remindAtMs === undefined)
       .map(({ recipient, waitsFor }) =>
         toStopped(recipient.address, waitsFor.some(isSignMethod) ? 'awaitsKey' : 'awaitsDecision'),
       ),

@@ -26,7 +26,11 @@ import {
 import { PROOF_COMMAND } from '#domain/policy/commands/key-commands.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
-import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import {
+  buildNoticeMessageId,
+  type PipelinePorts,
+  wasQuarantined,
+} from '#node/mail/pipeline/contracts/ports.ts';
 import { indexRecipientResults } from '#node/mail/pipeline/contracts/report.ts';
 import type { MailboxAccess, PdfAccess } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { isEncryptedMessage } from '#node/mail/pipeline/decrypt/attached-message.ts';
@@ -264,9 +268,11 @@ async function composeSenderNotice(
 
 /** Distinct from the keys of earlier notices that the message was waiting, or this one would be dropped as a duplicate. */
 function buildNoticeKey({ header, outgoing }: MessageWithoutNotices, access: Access): string {
-  const { envelope, pdfWaited, told: notified } = header; // legacy name
+  const { envelope, told: notified } = header; // legacy name
   const recipients =
-    (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
+    wasQuarantined(header) || notified
+      ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}`
+      : '';
   return `pdf-notice${recipients}${outgoing.length === 0 ? ' waiting' : ''}${formatNewPasswordIds(access)}`;
 }
 

@@ -89,7 +89,7 @@ function nextDecision(
   getRuleSet: RuleSetLookup,
 ): FirstDecision | undefined {
   const { firstDecision: earlier, question } = message.recipientFacts.get(plan.recipient) ?? {};
-  if (quarantined && plan.questions) {
+  if (quarantined && plan.withheld) {
     if (earlier?.questions) return earlier;
     const decision = nextDecision(message, asIfConfirmed(plan), undefined, getRuleSet)!;
     return { ...decision, questions: plan.questions, askedAtMs: question?.askedAtMs };

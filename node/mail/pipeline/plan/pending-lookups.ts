@@ -8,7 +8,9 @@
 
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { FailedLookup } from '#domain/policy/facts.ts';
+import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { findCorrespondentNeed } from '#domain/policy/planning/plan-questions.ts';
 import { LOOKUP_PENDING } from '#domain/policy/planning/quarantine-reason.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 
@@ -58,6 +60,17 @@ export const waitForCorrespondents = (plans: readonly RecipientPlan[]): readonly
     needsCorrespondents === 'required' ? reason('step.question.unchecked') : undefined,
   );
 
+/** Defers a message if the choice of its rule depends on the history, so that no later stage builds on a wrong choice. */
+export function requireCorrespondents(message: ClassifiedMail, getRuleSet: RuleSetLookup): void {
+  const isUndecided = message.header.envelope.recipients.some(({ address }) => {
+    const recipient = message.recipientFacts.get(address);
+    if (!recipient || message.header.portalCopy) return false;
+    const context = { ruleSet: getRuleSet(address), mail: message.facts, recipient, overrides: [] };
+    return findCorrespondentNeed([], context) === 'required';
+  });
+  if (isUndecided) throw new LookupPendingError(formatReason(reason('step.question.unchecked')));
+}
+
 function defer(
   plans: readonly RecipientPlan[],
   findCause: (plan: RecipientPlan) => Reason | undefined,
@@ -72,7 +85,11 @@ function defer(
     const ownCause = causes[i];
     if (ownCause === undefined) return plan;
     const end = { kind: 'hold', reason: LOOKUP_PENDING } as const;
-    return { recipient: plan.recipient, rule: plan.rule, copies: [], end, reasons: [ownCause] };
+    const { recipient, rule, passes, copies, needsCorrespondents, awaitsLookup } = plan;
+    // The history can stop a plan, so the protection that it has so far is kept for the next decision.
+    const isProtectionKnown = needsCorrespondents && !awaitsLookup && plan.end.kind === 'delivered';
+    const withheld = isProtectionKnown ? { copies, end: plan.end } : undefined;
+    return { recipient, rule, passes, withheld, copies: [], end, reasons: [ownCause] };
   });
 }
 

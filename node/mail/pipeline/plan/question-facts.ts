@@ -11,7 +11,7 @@ import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { questionId } from '#node/mail/questions/answers.ts';
 import { createConfirmationCode, digestList } from '#node/mail/questions/confirmation-codes.ts';
 
-type Facts = Pick<FactsResponse, 'answerUrl' | 'visibleExternal'>;
+type Facts = Pick<FactsResponse, 'answerUrl' | 'visibleExternal' | 'isAuthorKnown'>;
 type Keys = Pick<PipelinePorts['keys'], 'mac'>;
 
 /** `plans` were made without these facts. */
@@ -22,7 +22,7 @@ export async function withQuestionFacts<Mail extends ClassifiedMail>(
   { callMain, keys }: Pick<PipelinePorts, 'callMain'> & { readonly keys: Keys },
 ): Promise<Mail> {
   const { spoolId, envelope } = message.header;
-  const author = findPerson(message);
+  const author = findPerson(message, facts);
   const recorded = await callMain('answers', { spoolId });
   const codes =
     author === null ? new Set() : readConfirmationCodes(message.entity.header, message.facts.subject);
@@ -67,11 +67,13 @@ export const createCode = (
   );
 
 /** The author, if that is a person who reads the replies to this message. */
-function findPerson({ facts, entity }: ClassifiedMail): string | null {
+function findPerson({ facts, entity }: ClassifiedMail, { isAuthorKnown }: Facts): string | null {
   const isAutomatic = facts.automatic !== undefined || facts.isAutomaticResponse === true;
-  const isApplication = facts.submittedBy !== undefined || !facts.senderIsOurs;
+  // A mail server that authenticates is a device too, but submits the mail of known users.
+  const isApplication = (facts.submittedBy !== undefined && !isAuthorKnown) || !facts.senderIsOurs;
   if (facts.author === null || isAutomatic || isApplication) return null;
-  return isWrittenByPerson(facts.sender, entity.header) ? addressKey(facts.author) : null;
+  const isPerson = [facts.sender, facts.author].every((address) => isWrittenByPerson(address, entity.header));
+  return isPerson ? addressKey(facts.author) : null;
 }
 
 function chooseChannel(author: string | null, { answerUrl }: Facts): QuestionFacts['channel'] {

@@ -22,9 +22,10 @@ import {
 } from '#domain/partners/webmail/recall-command.ts';
 import { parseRequestedChange } from '#domain/partners/webmail/recall-request.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
-import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import { type PipelinePorts, wasQuarantined } from '#node/mail/pipeline/contracts/ports.ts';
 import type { RecallResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import { hasReference, topicDigest, verifyReference } from '#node/partners/webmail-accounts/recall-offer.ts';
 
@@ -38,6 +39,7 @@ const withDisposition = (plan: RecipientPlan, end: RecipientPlan['end'], cause: 
   ...plan,
   copies: [],
   end,
+  questions: undefined,
   // The sender must not be told that a content rule has stopped the message.
   content: plan.content && { ...plan.content, notifiesSender: false },
   reasons: [...plan.reasons, cause],
@@ -182,7 +184,7 @@ async function handleOutlookRecall(
   if (recalled === null) return plans;
   const request = { spoolId: message.header.spoolId, sender: author, change: { action: 'recall' } } as const;
   const applyRecall = async (plan: RecipientPlan): Promise<RecipientPlan> => {
-    const { recipient, copies } = plan;
+    const { recipient, copies } = asIfConfirmed(plan);
     if (message.recipientFacts.get(recipient)?.isOurs) return plan;
     const result = await recallByTopic(keys, author, recalled, keywords, (topic) =>
       callMain('recall', { ...request, message: { topic, recipient, atMs: receivedAtMs } }),
@@ -203,8 +205,7 @@ async function handleOutlookRecall(
 
 /** Drops the recipients for whom the sender recalled the message while it waited in the quarantine. */
 async function withoutRecalled({ header }: DecryptedMail, plans: Plans, { callMain }: Ports): Promise<Plans> {
-  const hasWaited = header.releasedAtMs !== undefined || header.pdfWaited || header.firstDecisions?.length;
-  if (!hasWaited) return plans;
+  if (header.releasedAtMs === undefined && !wasQuarantined(header)) return plans;
   const recipients = plans.map(({ recipient }) => recipient);
   const recalled = await callMain('findRecalledRecipients', { spoolId: header.spoolId, recipients });
   return plans.map((plan) =>

@@ -3,6 +3,7 @@
 import { BASE64_GROWTH } from '#domain/formats/mime/base64.ts';
 import type { SizeLimit } from '#domain/policy/facts.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import { estimateSize, findOwnCopy } from '#domain/policy/planning/plan-size.ts';
 import { isEncrypted } from '#domain/policy/planning/protection-order.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
@@ -46,7 +47,7 @@ export async function withSizeFacts<Mail extends MaybeDecrypted>(
     recipientFacts.set(address, { ...recipient, sizeLimit });
   }
 
-  await Promise.all(planMessage(message, getRuleSet).map(addLimit));
+  await Promise.all(planMessage(message, getRuleSet).map(asIfConfirmed).map(addLimit));
   return { ...message, recipientFacts };
 }
 

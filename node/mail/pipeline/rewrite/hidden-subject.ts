@@ -1,4 +1,5 @@
 /** Decides whether later messages must hide this message's subject, and whose. */
+
 import { removeCommands } from '#domain/formats/mime/subject.ts';
 import { wasForwarded } from '#domain/mail/author.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
@@ -7,6 +8,7 @@ import { type Condition, flattenConditions } from '#domain/policy/conditions/con
 import { isConfidential } from '#domain/policy/planning/conversation-marks.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import { contentEncryption, type Protection, type RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { asIfConfirmed } from '#domain/policy/planning/plan-questions.ts';
 import type { Rule } from '#domain/policy/rules/rule.ts';
 import { findActions, recipientAction } from '#domain/policy/rules/rule-actions.ts';
 import type { FactsResponse, PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
@@ -65,7 +67,7 @@ function findReach(
 export function withoutConversation(message: PlannedMail, getRuleSet: RuleSetLookup): PlannedMail {
   const { conversation, wasSubjectHidden: _, repeatsHiddenSubject, ...facts } = message.facts;
   if (!conversation && !repeatsHiddenSubject) return message;
-  return { ...message, facts, plans: planMessage({ ...message, facts }, getRuleSet) };
+  return { ...message, facts, plans: planMessage({ ...message, facts }, getRuleSet).map(asIfConfirmed) };
 }
 
 const listExternalPlans = ({ plans, recipientFacts }: PlannedMail): RecipientPlan[] =>

@@ -46,7 +46,10 @@ export async function requestPdfPasswords(
   if (!message.plans.some(({ copies }) => copies.some(({ protection }) => protection.encrypt === 'pdf')))
     return access;
   const days = senderControlUrl === undefined ? null : parseExpiryDays(message.facts.subject);
-  const latestMs = typeof days === 'number' ? session.receivedAtMs + days * DAY_MS : Number.POSITIVE_INFINITY;
+  const latestMs =
+    typeof days === 'number'
+      ? session.receivedAtMs + (days + countWaitedDays(message)) * DAY_MS
+      : Number.POSITIVE_INFINITY;
   const language = contentLanguage(message.entity.header);
   const replyTo = headerAddresses(message, ['reply-to']);
   const others = headerAddresses(message, ['to', 'cc']);
@@ -146,14 +149,17 @@ export async function requestMailboxes(
   return access;
 }
 
-/** Days in the quarantine do not count, or a message could expire before it arrives. */
+/** Days in the quarantine do not count towards an expiry, or a message could expire before it arrives. */
+function countWaitedDays({ header: { session, requeuedAtMs, releasedAtMs } }: PlannedMail): number {
+  const { receivedAtMs } = session;
+  return Math.round(((requeuedAtMs ?? releasedAtMs ?? receivedAtMs) - receivedAtMs) / DAY_MS);
+}
+
 function withLifetime(
-  { header }: PlannedMail,
+  message: PlannedMail,
   response: MailboxResponse,
   days: number | undefined,
 ): MailboxResponse {
   if (response.kind !== 'ready' || days === undefined) return response;
-  const { receivedAtMs } = header.session;
-  const waitedDays = Math.round(((header.releasedAtMs ?? receivedAtMs) - receivedAtMs) / DAY_MS);
-  return { ...response, keepDays: Math.min(response.keepDays, days + waitedDays) };
+  return { ...response, keepDays: Math.min(response.keepDays, days + countWaitedDays(message)) };
 }

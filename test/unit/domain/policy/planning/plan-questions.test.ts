@@ -96,6 +96,22 @@ describe('what is asked', () => {
     assert.equal(outcome(plan({ rules: [REST, askAll], message: ORDINARY })), 'awaits-sender');
   });
 
+  it('does not let a confirmed list settle another condition of the rule', () => {
+    const when = { any: [{ visibleRecipientsOver: 5 }, { subjectContains: 'Hello' }] };
+    const rules = [SECURE, REST, rule('ask', when, { do: 'askSender' })];
+    const correspondent = { ...KNOWN, isListConfirmed: true };
+    assert.deepEqual(plan({ rules, correspondent, message: LONG_LIST }).questions, [
+      { topic: 'address', doubt: 'rule' },
+    ]);
+  });
+
+  it("withholds the author's keys from a look-alike who has no key", () => {
+    const options = { possible: { smime: false }, message: { commands: new Set(['secure', 'send_keys']) } };
+    assert.ok(plan({ ...options, correspondent: KNOWN }).keysApart);
+    assert.equal(plan(options).keysApart, undefined);
+    assert.equal(outcome(plan(options)), 'awaits-sender');
+  });
+
   it('never asks about an internal recipient', () => {
     const always = rule('ask', { always: true }, { do: 'askSender', about: 'all' });
     assert.equal(outcome(plan({ rules: [REST, always], isOurs: true })), 'unencrypted');

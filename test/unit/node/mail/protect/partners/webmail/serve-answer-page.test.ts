@@ -7,7 +7,7 @@ import { messageStatusDecider, messageStatusStream } from '#domain/partners/webm
 import type { SenderQuestion } from '#domain/policy/questions.ts';
 import { waitingItemId } from '#node/mail/protect/partners/webmail/sender-requests.ts';
 import { answerPageHandler } from '#node/mail/protect/partners/webmail/serve-answer-page.ts';
-import { questionId, readAnswers, recordAnswer } from '#node/mail/questions/answers.ts';
+import { expireQuestions, questionId, readAnswers, recordAnswer } from '#node/mail/questions/answers.ts';
 import { createQuestionLink } from '#node/mail/questions/question-link.ts';
 import { DEFAULT_BRANDING } from '#node/partners/page-kit/frame.ts';
 import { answerPage } from '#node/partners/webmail/pages/answer-page.ts';
@@ -91,18 +91,17 @@ describe('an answer', () => {
     assert.match(await visit('discard'), /changed nothing.*You confirmed the address/s);
     assert.deepEqual(
       listEvents().map(({ actor, payload }) => [actor, JSON.parse(Buffer.from(payload).toString())]),
-      [[`sender/${author}`, { question: TYPO_ID, answer: 'send', at: 0 }]],
+      [[`sender/${author}`, { questions: [TYPO_ID], answer: 'send', at: 0 }]],
     );
   });
 
   it('stands against one that is given at the same time', async () => {
     const { ports } = await setUp(null);
-    const answers = await Promise.all(
-      (['expired', 'send'] as const).map((answer) =>
-        recordAnswer(ports, { spoolId, question: TYPO_ID, answer }),
-      ),
-    );
-    assert.deepEqual(answers, ['expired', 'expired']);
+    const [, answer] = await Promise.all([
+      expireQuestions(ports, spoolId, [TYPO_ID]),
+      recordAnswer(ports, { spoolId, question: TYPO_ID, answer: 'send', author: 'alice@example.org' }),
+    ]);
+    assert.equal(answer, 'expired');
     assert.deepEqual([...(await readAnswers(ports.ledger, spoolId))], [[TYPO_ID, 'expired']]);
   });
 
