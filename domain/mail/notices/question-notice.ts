@@ -5,7 +5,6 @@ import type { Language } from '#domain/kernel/language.ts';
 import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import type { NoticeButton, NoticeContent } from '#domain/partners/notices/notice-content.ts';
 import type { SenderQuestion } from '#domain/policy/questions.ts';
-import { formatConfirmCommand } from '../confirmation-code.ts';
 import { splitAtDifference } from './address-difference.ts';
 import { describeDoubt, formatQuestion, questionTexts } from './question-texts.ts';
 
@@ -46,19 +45,19 @@ export function buildQuestionNotice(input: QuestionNoticeInput): NoticeContent {
   };
 }
 
-/** The sentences that follow the reason in a bounce. `code` confirms the recipient if the message is sent again. */
+/** The sentences that follow the reason in a bounce. `command` confirms the recipient in the subject of a new message. */
 export function explainUnconfirmed(
   language: Language,
-  { question, code }: { readonly question: SenderQuestion; readonly code?: string | undefined },
+  { question, command }: { readonly question: SenderQuestion; readonly command?: string | undefined },
 ): string {
   const t = questionTexts(language);
   const hasSuggestion = question.topic === 'address' && question.suggestion !== undefined;
   return [
     hasSuggestion ? formatQuestion(language, question) : describeDoubt(language, question),
     t(`bounce.correct.${question.topic}`),
-    code === undefined
+    command === undefined
       ? t(`bounce.askAgain.${question.topic}`)
-      : t(`bounce.confirm.${question.topic}`, { command: formatConfirmCommand(code) }),
+      : t(`bounce.confirm.${question.topic}`, { command }),
   ].join(' ');
 }
 

@@ -4,6 +4,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { listBatvOriginals } from '#domain/formats/address/batv.ts';
 import { removeCommands } from '#domain/formats/mime/subject.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { formatConfirmCommand } from '#domain/mail/confirmation-code.ts';
 import { findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
 import { buildQuestionNotice, explainUnconfirmed } from '#domain/mail/notices/question-notice.ts';
 import type { BouncedRecipient, OutgoingNotice } from '#domain/mail/stages.ts';
@@ -126,7 +127,7 @@ async function explainBounce(
   for (const question of listQuestions(plan))
     parts.push({
       question: isAuthor || question.topic === 'list' ? question : { ...question, suggestion: undefined },
-      code: await createCode(author, question.topic, plan.recipient, facts, keys),
+      command: formatConfirmCommand(await createCode(author, question.topic, plan.recipient, facts, keys)),
     });
   const text = (language: Language): string =>
     parts.map((part) => explainUnconfirmed(language, part)).join(' ');

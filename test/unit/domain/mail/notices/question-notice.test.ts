@@ -69,7 +69,7 @@ describe('a bounce', () => {
   it('has the suggestion and the way to confirm', () => {
     for (const language of LANGUAGES)
       assert.match(
-        explainUnconfirmed(language, { question: TYPO, code: 'K7' }),
+        explainUnconfirmed(language, { question: TYPO, command: '{confirm:K7}' }),
         /anna\.berg@gmail\.com.*\{confirm:K7\}/,
       );
   });
