@@ -6,9 +6,9 @@
 
 import type { ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import { isEnforced, isQuestionRule } from '#domain/policy/rules/rule.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isDemoRule } from '#domain/policy/templates/demo-rules.ts';
-import { findRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
 import { findLinkProblem } from './link-host.ts';
 import { analyzeRuleNeeds, type RuleNeeds, type Services } from './rule-needs.ts';
 
@@ -192,7 +192,7 @@ function linkFindings({ rules }: RuleSet, needs: readonly RuleNeeds[], facts: Co
   const { pdf, webmailUrl } = facts;
   const usesPdf = needs.some((rule) => rule.usesPdf);
   const hasOnlineCopy = usesPdf && (pdf.readOnline === true || pdf.singleSignIn === true);
-  const asksSenders = findRecipientCheck(rules.filter((rule) => !isDemoRule(rule))) !== 'off';
+  const asksSenders = rules.some((rule) => isEnforced(rule) && isQuestionRule(rule) && !isDemoRule(rule));
   const usesWebmail =
     needs.some((rule) => rule.usesWebmail) ||
     (hasWebmail(facts) && (hasOnlineCopy || facts.hasVisitorPages || asksSenders));

@@ -1,6 +1,7 @@
 /** Conditions on whether a message is addressed as its sender intended (docs/reference/recipient-checks.md). */
 
 import { z } from 'zod';
+import { VISIBLE_RECIPIENTS_DEFAULT } from '../questions.ts';
 import { booleanCondition, type ConditionDefinition } from './condition-kind.ts';
 
 const visibleRecipientsOver: ConditionDefinition<number> = {
@@ -12,7 +13,7 @@ const visibleRecipientsOver: ConditionDefinition<number> = {
       visibleExternalCount > operand,
   describeValue: ({ visibleExternalCount = 0 }) => String(visibleExternalCount),
   field: { type: 'count' },
-  begin: 20,
+  begin: VISIBLE_RECIPIENTS_DEFAULT,
 };
 
 /** Only the external recipients of outgoing mail have the fact `correspondent`. */

@@ -48,7 +48,10 @@ function applyRules(
   rules: readonly CompiledRule[],
   context: PlanContext,
 ): RecipientPlan {
-  const asked = context.recipient.firstDecision?.questions;
+  const { firstDecision, correspondent } = context.recipient;
+  const asked = firstDecision?.questions?.map((question) =>
+    question.topic === 'address' ? { ...question, ...correspondent?.lookAlike } : question,
+  );
   const questions = new Map(asked?.map((question) => [question.topic, question]));
   const steps: Reason[] = [];
   for (const rule of rules) {

@@ -32,10 +32,16 @@ export function withRecipientCheck(ruleSet: RuleSet, name: string): RuleSet | nu
   return { ...ruleSet, rules: [...ruleSet.rules, { name, monitor: true, when, passes }] };
 }
 
+/** What the rule checks of an address, even if it is disabled or in monitor mode. */
+export function describeAddressCheck(rule: Rule): RecipientCheckChoice {
+  const conditions = isQuestionRule(rule) ? flattenConditions(rule.when) : [];
+  if (conditions.some((single) => 'firstContact' in single && single.firstContact)) return 'first-contact';
+  return conditions.some((single) => 'lookAlike' in single && single.lookAlike) ? 'look-alike' : 'off';
+}
+
 /** The choice that comes closest to what these rules enforce. */
 export function findRecipientCheck(rules: readonly Rule[]): RecipientCheckChoice {
-  const enforced = rules.filter((rule) => isEnforced(rule) && isQuestionRule(rule));
-  if (enforced.length === 0) return 'off';
-  const conditions = enforced.flatMap(({ when }) => flattenConditions(when));
-  return conditions.some((single) => 'firstContact' in single) ? 'first-contact' : 'look-alike';
+  const checks = rules.filter(isEnforced).map(describeAddressCheck);
+  if (checks.includes('first-contact')) return 'first-contact';
+  return checks.includes('look-alike') ? 'look-alike' : 'off';
 }

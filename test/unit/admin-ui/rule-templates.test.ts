@@ -10,7 +10,7 @@ import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { withContentTemplate } from '#domain/policy/templates/content-templates.ts';
 import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
 import { listExemptableRules, withExemption } from '#domain/policy/templates/exemptions.ts';
-import { withRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
+import { recipientCheckRule, withRecipientCheck } from '#domain/policy/templates/recipient-check.ts';
 import { findRuleDefaults } from '#domain/policy/templates/rule-defaults.ts';
 import {
   findWithoutKeyChoice,
@@ -139,4 +139,9 @@ it('adds the same recipient check as the command line', () => {
     ruleSet.rules.toSpliced(findRulePosition(ruleSet.rules, rule), 0, rule),
     withRecipientCheck(ruleSet, 'Check')?.rules,
   );
+});
+
+it("offers the wizard's recipient check", () => {
+  const { when, passes } = recipientCheckRule('look-alike');
+  assert.deepEqual(ruleFromTemplate('recipients', {}, { commands: {} }), { monitor: true, when, passes });
 });

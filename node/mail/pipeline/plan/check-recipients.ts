@@ -17,7 +17,8 @@ export async function decideWithRecipientChecks<
 ): Promise<{ readonly mail: DecryptedMail; readonly decision: Decision }> {
   let mail = message;
   let decision = decide(mail);
-  if (decision.plans.some(({ needsCorrespondents }) => needsCorrespondents)) {
+  // A reminder or a bounce repeats the suggestion, which is not stored.
+  if (decision.plans.some(({ needsCorrespondents, questions }) => needsCorrespondents ?? questions)) {
     mail = await withCorrespondentFacts(mail, context, ports);
     if (mail !== message) decision = decide(mail);
   }

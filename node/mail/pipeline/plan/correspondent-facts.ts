@@ -18,7 +18,7 @@ export async function withCorrespondentFacts<Mail extends ClassifiedMail>(
   const recipients = message.header.envelope.recipients.flatMap(({ address }) => {
     const recipient = message.recipientFacts.get(address);
     const { questions, correspondentRules } = getPolicy(address).ruleSet;
-    const isNeeded = questions.length + correspondentRules.length > 0;
+    const isNeeded = questions.length + correspondentRules.length > 0 || recipient?.firstDecision?.questions;
     return isNeeded && recipient && !recipient.isOurs && !recipient.correspondent ? [recipient] : [];
   });
   if (recipients.length === 0) return message;

@@ -92,7 +92,9 @@ function nextDecision(
   if (quarantined && plan.withheld) {
     if (earlier?.questions) return earlier;
     const decision = nextDecision(message, asIfConfirmed(plan), undefined, getRuleSet)!;
-    return { ...decision, questions: plan.questions, askedAtMs: question?.askedAtMs };
+    // A suggestion is another person's address, which may be erased while the message waits.
+    const questions = plan.questions?.map((asked) => ({ ...asked, suggestion: undefined }));
+    return { ...decision, questions, askedAtMs: question?.askedAtMs };
   }
   const decision = toFirstDecision(message, plan, getRuleSet(plan.recipient));
   if (!quarantined) {

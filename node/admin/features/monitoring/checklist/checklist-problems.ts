@@ -6,8 +6,9 @@ import type { DrillReport } from '#domain/admin/system/drill-report.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isListenerChecked } from '#domain/mail/dkim/mail-checks.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
-import { isEnabled, isQuestionRule } from '#domain/policy/rules/rule.ts';
+import { isEnabled } from '#domain/policy/rules/rule.ts';
 import { isDemoRule } from '#domain/policy/templates/demo-rules.ts';
+import { describeAddressCheck } from '#domain/policy/templates/recipient-check.ts';
 import type { ConfigurationFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { getBackupStatus } from '#node/admin/features/system/backup/backup-status.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
@@ -130,7 +131,9 @@ function recipientCheckProblem({
 }: ChecklistFacts): ChecklistProblem | null {
   const checks = organisations.names().map((name) => {
     const rules = policy.getEffective(name)?.book.rules ?? [];
-    return rules.filter((rule) => isEnabled(rule) && isQuestionRule(rule) && !isDemoRule(rule));
+    return rules.filter(
+      (rule) => isEnabled(rule) && describeAddressCheck(rule) !== 'off' && !isDemoRule(rule),
+    );
   });
   const isMissing = checks.some((rules) => rules.length === 0);
   const isMonitored = checks.some((rules) => rules.every(({ monitor }) => monitor));

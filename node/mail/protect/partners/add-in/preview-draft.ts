@@ -29,7 +29,7 @@ import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import type { Draft, Preview } from '#node/partners/add-in/port.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type PlannedDraft, previewQuestions } from './preview-questions.ts';
+import { type PlannedDraft, previewQuestions, withoutColleaguesLookAlikes } from './preview-questions.ts';
 
 /** Each open rule costs a run of the planner on the main thread. Beyond this number, no result is certain. */
 const OPEN_RULES_MAX = 30;
@@ -108,7 +108,8 @@ async function previewWithHeader(draft: Draft, header: string | null, ports: Pre
       ports.requestFacts({ ...request, thread: thread && { ...thread, referenced: [], own: [] } }),
     (addresses) => ports.callMain('lookUpUsers', { addresses }),
   );
-  const mail = await withCorrespondentFacts(classified, { facts, getPolicy: () => policy }, ports);
+  const checked = await withCorrespondentFacts(classified, { facts, getPolicy: () => policy }, ports);
+  const mail = withoutColleaguesLookAlikes(checked);
   const { scenarios, isComplete } = listScenarios(mail, policy.ruleSet, draft.reply || mayBeReply(parsed));
   const planned: RecipientPlan[][] = [];
   for (const scenario of scenarios) {

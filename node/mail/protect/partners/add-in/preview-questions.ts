@@ -1,5 +1,6 @@
 /** Collects the questions that a draft's sender may be asked, and gives each its confirmation code. */
 
+import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Question } from '#domain/policy/questions.ts';
 import { createConfirmationCode, digestList } from '#node/mail/questions/confirmation-codes.ts';
@@ -10,6 +11,20 @@ export interface PlannedDraft {
   /** The plans of each scenario, beginning with those of an ordinary message. */
   readonly planned: readonly (readonly RecipientPlan[])[];
   readonly visibleExternal: readonly string[];
+}
+
+/** A preview leaves no trace, so it must not let a user probe for the addresses that only colleagues have used. */
+export function withoutColleaguesLookAlikes(message: ClassifiedMail): ClassifiedMail {
+  const recipientFacts = new Map(message.recipientFacts);
+  for (const [address, recipient] of message.recipientFacts) {
+    const { correspondent } = recipient;
+    if (correspondent?.lookAlike && correspondent.lookAlike.suggestion === undefined)
+      recipientFacts.set(address, {
+        ...recipient,
+        correspondent: { ...correspondent, lookAlike: undefined },
+      });
+  }
+  return { ...message, recipientFacts };
 }
 
 /** `spellings` has the draft's text for each canonical address. Look-alikes come first, because clients have little room. */

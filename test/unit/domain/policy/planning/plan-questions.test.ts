@@ -157,7 +157,7 @@ describe('answers', () => {
     rule: 'secure',
     passes: SECURE.passes,
     encrypted: [{ encrypt: 'smime', headers: 'copied' }],
-    questions: [ADDRESS_QUESTION],
+    questions: [{ topic: 'address', doubt: 'look-alike' }],
   };
 
   it('each settles only its own question', () => {
@@ -183,6 +183,11 @@ describe('answers', () => {
     assert.equal(outcome(answered({ address: 'send' }, later)), 'smime');
     assert.equal(outcome(plan({ ...later, past: [OVERRIDES.recipientCheck] })), 'smime');
     assert.equal(outcome(plan({ ...later, past: [OVERRIDES.firstDecision, 'ask'] })), 'awaits-sender');
+  });
+
+  it('a reminder has the suggestion only while the history still has it', () => {
+    assert.deepEqual(plan({ firstDecision }).questions, [ADDRESS_QUESTION]);
+    assert.deepEqual(plan({ firstDecision, correspondent: NEW }).questions, firstDecision.questions);
   });
 
   it('without one, the message bounces, or else stays quarantined', () => {

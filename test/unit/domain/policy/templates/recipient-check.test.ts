@@ -99,3 +99,8 @@ describe('beside the other rules', () => {
     assert.equal(explainRules(CHECKED, secure, partner).at(-1)?.rule, 'Marked with [secure] or {secure}');
   });
 });
+
+it('does not take a rule about long lists for a check of addresses', () => {
+  const rule = { ...recipientCheckRule('look-alike'), when: { visibleRecipientsOver: 50 } };
+  assert.equal(findRecipientCheck([rule]), 'off');
+});

@@ -16,6 +16,7 @@ const stranger = 'sam@stranger.example';
 const HISTORY: Readonly<Record<string, CorrespondentFacts>> = {
   [known]: { isKnown: true },
   [typo]: { isKnown: false, lookAlike: { suggestion: known } },
+  'max@partnre.example': { isKnown: false, lookAlike: {} },
 };
 const DOUBTFUL = { any: [{ lookAlike: true }, { visibleRecipientsOver: 2 }] };
 const ENCRYPT = { do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender' };
@@ -87,6 +88,11 @@ describe('the questions in a preview', () => {
     const draft = { to: ['bea@example.org', known], cc: visible.slice(1), bcc: ['hidden@stranger.example'] };
     assert.deepEqual((await preview(draft)).questions, [{ topic: 'list', count: 3, isCertain: true, code }]);
     assert.deepEqual((await preview({ to: [known], bcc: visible })).questions, []);
+  });
+
+  it("leave out an address that resembles only a colleague's correspondent", async () => {
+    await publish(ask(DOUBTFUL));
+    assert.deepEqual(await listCertainty({ to: ['max@partnre.example'] }), []);
   });
 
   it('begin with look-alikes', async () => {
