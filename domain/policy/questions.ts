@@ -10,7 +10,7 @@ export const REMIND_AFTER_MS = 4 * HOUR_MS;
 export const EXPIRE_AFTER_MS = 3 * DAY_MS;
 
 /** The default rule asks about a message with more external addresses than this in To and Cc. */
-export const VISIBLE_RECIPIENTS_DEFAULT = 10;
+export const VISIBLE_RECIPIENTS_DEFAULT = 25;
 
 /** What the history of the sender's organisation says about an external recipient. */
 export interface CorrespondentFacts {

@@ -2,19 +2,19 @@
  * Replays a mail corpus in time order through the recipient checks. Prints the share of outgoing messages that the default rule
  * asks about, and the share of injected single-keystroke errors that it catches, with 95 % Wilson intervals.
  *
- *   node deploy/run.mjs test/manual/recipient-accuracy.ts FILE DOMAIN [--from DATE] [--until DATE] [--days N] [--list]
+ *   node deploy/run.mjs test/manual/recipient-accuracy.ts FILE DOMAIN [--from DATE] [--until DATE] [--days N] [--mistakes FILE] [--list]
  *
  * FILE has one message per line, with tabs between its ISO time, its author and its comma-separated visible recipients. DOMAIN and
  * its subdomains are internal. Messages before `--from` only fill the history, which forgets after `--days`. Every message counts as
  * protected and delivered, and its author confirms whatever is asked. `--list` prints the look-alikes and the missed errors.
  *
- * A corpus has real typing errors, and does not mark them. The second rate is therefore for the messages whose recipients all recur on
- * another day, which a mistyped address rarely does.
+ * A corpus has real mistakes, and does not mark them. `--mistakes` names a file of the addresses that were labelled as such, one per
+ * line. The rate of needless questions ignores a question about one of them, and is relative to the messages without any. A question
+ * about a long list always counts.
  */
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { getDomain, parseMailbox } from '#domain/formats/address/address.ts';
-import { memoised } from '#domain/kernel/memoised.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { assessRecipient } from '#domain/policy/correspondents/assess-recipient.ts';
 import { DomainSet } from '#domain/policy/correspondents/domain-set.ts';
@@ -38,13 +38,16 @@ const { values, positionals } = parseArgs({
     from: { type: 'string', default: '1970' },
     until: { type: 'string', default: '9999' },
     days: { type: 'string', default: String(RETENTION_DAYS_MAX) },
+    mistakes: { type: 'string' },
     list: { type: 'boolean' },
   },
   allowPositionals: true,
 });
 const [file, ownDomain] = positionals;
 if (!file || !ownDomain) {
-  console.error('usage: recipient-accuracy.ts FILE DOMAIN [--from DATE] [--until DATE] [--days N] [--list]');
+  console.error(
+    'usage: recipient-accuracy.ts FILE DOMAIN [--from DATE] [--until DATE] [--days N] [--mistakes FILE] [--list]',
+  );
   process.exit(2);
 }
 
@@ -66,12 +69,7 @@ const messages = readFileSync(file, 'utf8')
   .filter(({ author, recipients }) => isInternal(author) && recipients.length > 0)
   .sort((a, b) => a.atMs - b.atMs);
 
-const daysByAddress = new Map<string, Set<number>>();
-for (const { atMs, recipients } of messages)
-  for (const address of recipients)
-    memoised(daysByAddress, address, () => new Set()).add(Math.floor(atMs / DAY_MS));
-const isRecurring = (address: string): boolean => daysByAddress.get(address)!.size > 1;
-
+const mistakes = new Set(values.mistakes ? readFileSync(values.mistakes, 'utf8').split('\n') : []);
 const known = new KnownAddresses();
 const ownDomains = new DomainSet([ownDomain]);
 /** When each author has last used an address, or confirmed a list. */
@@ -106,28 +104,39 @@ function forgetBefore(beforeMs: number): void {
   }
 }
 
-interface Check {
+interface Doubts {
   readonly hasLookAlike: boolean;
   readonly hasFirstContact: boolean;
   /** Zero if the list has been confirmed. */
   readonly listLength: number;
-  /** All its recipients occur on more than one day. */
-  readonly isRecurring: boolean;
+}
+
+interface Check {
+  readonly hasMistake: boolean;
+  readonly all: Doubts;
+  /** Without those about a mistake. */
+  readonly needless: Doubts;
 }
 
 const checks: Check[] = [];
 const errors = { injected: 0, caught: 0, corrected: 0 };
 
-function checkMessage({ author, recipients }: Message): void {
-  const facts = recipients.map((address) => assess(address, author));
-  checks.push({
-    isRecurring: recipients.every(isRecurring),
-    hasLookAlike: facts.some(({ lookAlike }) => lookAlike),
-    hasFirstContact: facts.some(({ isKnown }) => !isKnown),
+function checkMessage({ atMs, author, recipients }: Message): void {
+  const facts = recipients.map((address) => ({ address, ...assess(address, author) }));
+  const correct = facts.filter(({ address }) => !mistakes.has(address));
+  const toDoubts = (about: readonly CorrespondentFacts[]): Doubts => ({
+    hasLookAlike: about.some(({ lookAlike }) => lookAlike),
+    hasFirstContact: about.some(({ isKnown }) => !isKnown),
     listLength: lastUsed.has(`${author} list ${recipients}`) ? 0 : recipients.length,
   });
-  for (const [index, { lookAlike }] of facts.entries())
-    if (lookAlike && values.list) console.log(`asked\t${recipients[index]}\t${lookAlike.suggestion ?? ''}`);
+  checks.push({
+    hasMistake: correct.length < facts.length,
+    all: toDoubts(facts),
+    needless: toDoubts(correct),
+  });
+  for (const { address, lookAlike } of facts)
+    if (lookAlike && values.list)
+      console.log(['asked', new Date(atMs).toISOString(), author, address, lookAlike.suggestion].join('\t'));
 }
 
 /** One error per message, in a recipient who is already known. */
@@ -153,15 +162,21 @@ for (const message of messages) {
   remember(message);
 }
 
-function printAsked(label: string, isAsked: (check: Check) => boolean): void {
-  const rates = [checks, checks.filter((check) => check.isRecurring)].map((sample) =>
-    formatRate(sample.filter(isAsked).length, sample.length),
+function printAsked(label: string, isAsked: (doubts: Doubts) => boolean): void {
+  const rate = formatRate(checks.filter(({ all }) => isAsked(all)).length, checks.length);
+  const needlessRate = formatRate(
+    checks.filter(({ needless }) => isAsked(needless)).length,
+    checks.filter(({ hasMistake }) => !hasMistake).length,
   );
-  console.log(`${rates.join('\trecurring: ')}\tmessages with ${label}`);
+  console.log(`${rate}\tneedless: ${needlessRate}\tmessages with ${label}`);
 }
 
 printAsked('a first contact', ({ hasFirstContact }) => hasFirstContact);
 printAsked('a look-alike', ({ hasLookAlike }) => hasLookAlike);
+printAsked(
+  `a new list of more than ${VISIBLE_RECIPIENTS_DEFAULT}`,
+  ({ listLength }) => listLength > VISIBLE_RECIPIENTS_DEFAULT,
+);
 for (const limit of LIMITS)
   printAsked(
     `a look-alike or a new list of more than ${limit}${limit === VISIBLE_RECIPIENTS_DEFAULT ? ' (the default)' : ''}`,

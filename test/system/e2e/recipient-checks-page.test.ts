@@ -56,7 +56,7 @@ it('offers the rule on the checklist, and adds it last, in monitor mode', async 
   await page.getByRole('menuitem', { name: 'Check recipients' }).click();
   await page
     .getByText(
-      'Outgoing mail to a look-alike address or with more than 20 visible external recipients is held for the sender’s confirmation if it is protected.',
+      'Outgoing mail to a look-alike address or with more than 25 visible external recipients is held for the sender’s confirmation if it is protected.',
     )
     .last()
     .waitFor();

@@ -3,7 +3,7 @@ import type { Action, Condition, Rule, RuleDefaults, RuleSet } from '#ui/api/typ
 import { NEW_CONTENT } from './content-condition.ts';
 
 const OUTGOING: Condition = { direction: 'outgoing' };
-const DOUBTFUL_RECIPIENT: Condition = { any: [{ lookAlike: true }, { visibleRecipientsOver: 10 }] };
+const DOUBTFUL_RECIPIENT: Condition = { any: [{ lookAlike: true }, { visibleRecipientsOver: 25 }] };
 const EXECUTABLE_NAMES = '/\\.(exe|com|scr|bat|cmd|msi|js|vbs|ps1|lnk)$/';
 
 export const RULE_TEMPLATES = [
