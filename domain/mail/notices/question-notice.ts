@@ -6,7 +6,7 @@ import { isolateBidi } from '#domain/kernel/text/bidi.ts';
 import type { NoticeButton, NoticeContent } from '#domain/partners/notices/notice-content.ts';
 import type { SenderQuestion } from '#domain/policy/questions.ts';
 import { splitAtDifference } from './address-difference.ts';
-import { describeDoubt, formatQuestion, questionTexts } from './question-texts.ts';
+import { describeDoubt, formatQuestion, formatSuggestion, questionTexts } from './question-texts.ts';
 
 type LinkedQuestion = SenderQuestion & { readonly link: string };
 
@@ -65,7 +65,8 @@ export function explainUnconfirmed(
 function explainQuestion(language: Language, question: SenderQuestion, isOneOfSeveral: boolean): string {
   const t = questionTexts(language);
   if (question.topic === 'list') return `${describeDoubt(language, question)} ${t('useBcc')}`;
-  const { recipient, suggestion } = question;
+  const { recipient } = question;
+  const suggestion = formatSuggestion(question);
   if (suggestion === undefined)
     return [...(isOneOfSeveral ? [recipient] : []), describeDoubt(language, question)].join('\n');
   const typed = splitAtDifference(recipient, suggestion).differing;

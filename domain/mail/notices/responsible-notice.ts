@@ -12,7 +12,7 @@ export const RESPONSIBLE_ALERT = '\nresponsible';
 
 export interface StoppedRecipient {
   readonly address: string;
-  readonly outcome: 'awaitsKey' | 'awaitsDecision' | 'bounced';
+  readonly outcome: 'awaitsKey' | 'awaitsDecision' | 'awaitsSender' | 'unconfirmed' | 'bounced';
   readonly rule: string | null;
 }
 
@@ -33,7 +33,7 @@ export function buildResponsibleNotice(input: ResponsibleNoticeInput): NoticeCon
   const t = noticeTexts(language);
   const formatTime = (atMs: number): string => formatZonedTime(atMs, language, input.timeZone);
   const outcomes = new Set(recipients.map(({ outcome }) => outcome));
-  const isQuarantined = outcomes.has('awaitsKey') || outcomes.has('awaitsDecision');
+  const isQuarantined = recipients.some(({ outcome }) => outcome !== 'bounced');
   const recipientLines = recipients.flatMap(({ address, outcome, rule }) => [
     `  ${address}`,
     `    ${t(`responsible.outcomes.${outcome}`)}`,

@@ -211,7 +211,7 @@ it('lets the sender recall a waiting copy by its subject, after which no answer 
 it('leaves the mail of an application to the responsible person, who can release it', async () => {
   const typo = 'ben@gmial.com';
   const { spoolId } = await send([typo], { fields: 'Auto-Submitted: auto-generated\r\n' });
-  assert.deepEqual(listQuestionPaths(await waitForMail(hospital, RESPONSIBLE, spoolId)), []);
+  assert.deepEqual(listQuestionPaths(await waitForMail(hospital, RESPONSIBLE, spoolId, 'may be wrong')), []);
   const [{ holdId }] = await listHeld(spoolId);
   await sealgate('quarantine', 'release', holdId, '--skip-rule', '--reason', 'checked by phone');
   assert.doesNotMatch(await waitForMail(internet, typo), /biopsy/);
@@ -248,7 +248,7 @@ it('reminds once, and then bounces or keeps what cannot bounce, even if the rule
 
   await restartLater(REMIND_AFTER_MS + HOUR_MS);
   await waitUntil(() => listQuestions().length === 2);
-  await waitForMail(hospital, RESPONSIBLE, message.spoolId); // The author is not a known user.
+  await waitForMail(hospital, RESPONSIBLE, message.spoolId, 'has not answered yet'); // The author is not a known user.
 
   await restartLater(EXPIRE_AFTER_MS + HOUR_MS);
   await waitForMail(hospital, DOCTOR, message.name, 'Action: failed', 'cleo@gmail.com');

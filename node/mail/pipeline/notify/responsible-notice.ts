@@ -9,7 +9,7 @@ import {
   type StoppedRecipient,
 } from '#domain/mail/notices/responsible-notice.ts';
 import { relevantFindings } from '#domain/mail/quarantine/quarantine-finding.ts';
-import type { OutgoingNotice } from '#domain/mail/stages.ts';
+import type { OutgoingNotice, QuarantinedRecipient } from '#domain/mail/stages.ts';
 import { isSignMethod } from '#domain/policy/facts.ts';
 import {
   parseQuarantineReason,
@@ -104,7 +104,8 @@ export async function buildResponsibleNotices(
 const toNoticeKey = ({ address }: StoppedRecipient): RuleNotice => `alert ${RESPONSIBLE_ALERT} ${address}`;
 
 function listStopped({ quarantined, bounced, plans }: MessageWithoutNotices): StoppedRecipient[] {
-  const rules = new Map(plans.map(({ recipient, rule }) => [recipient, rule]));
+  // The rule of a withheld copy only protects it.
+  const rules = new Map(plans.map(({ recipient, rule, withheld }) => [recipient, withheld ? null : rule]));
   const toStopped = (address: string, outcome: StoppedRecipient['outcome']): StoppedRecipient => ({
     address,
     outcome,
@@ -115,9 +116,13 @@ function listStopped({ quarantined, bounced, plans }: MessageWithoutNotices): St
       .filter(({ reason }) => !PASSING_CAUSES.includes(parseQuarantineReason(reason)))
       // An author who is not a known user, and needs a reminder, may be an application.
       .filter(({ questionWait }) => questionWait?.remindAtMs === undefined)
-      .map(({ recipient, waitsFor }) =>
-        toStopped(recipient.address, waitsFor.some(isSignMethod) ? 'awaitsKey' : 'awaitsDecision'),
-      ),
+      .map((part) => toStopped(part.recipient.address, toOutcome(part))),
     ...bounced.map(({ recipient }) => toStopped(recipient.address, 'bounced')),
   ];
+}
+
+function toOutcome({ reason, waitsFor, questionWait }: QuarantinedRecipient): StoppedRecipient['outcome'] {
+  if (questionWait) return 'awaitsSender';
+  if (reason === UNCONFIRMED_RECIPIENT) return 'unconfirmed';
+  return waitsFor.some(isSignMethod) ? 'awaitsKey' : 'awaitsDecision';
 }

@@ -5,7 +5,7 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { splitAtDifference } from '#domain/mail/notices/address-difference.ts';
-import { describeDoubt, questionTexts } from '#domain/mail/notices/question-texts.ts';
+import { describeDoubt, formatSuggestion, questionTexts } from '#domain/mail/notices/question-texts.ts';
 import { reportTexts } from '#domain/mail/notices/report-texts.ts';
 import type { Answer, SenderQuestion } from '#domain/policy/questions.ts';
 import { alertBox, type PageContext, page, withDate } from '#node/partners/page-kit/frame.ts';
@@ -36,11 +36,10 @@ ${status === 'open' ? questionHtml(pageContext, view, path) : resultHtml(pageCon
   );
 }
 
-function addressesHtml(
-  language: Language,
-  { recipient, suggestion }: SenderQuestion & { topic: 'address' },
-): Html {
+function addressesHtml(language: Language, question: SenderQuestion & { topic: 'address' }): Html {
   const t = questionTexts(language);
+  const { recipient } = question;
+  const suggestion = formatSuggestion(question);
   const row = (label: string, address: string, other: string): Html => {
     const { before, differing, after } = splitAtDifference(address, other);
     return html`<dt>${label}</dt><dd class="address" dir="ltr">${before}${differing !== '' && html`<mark>${differing}</mark>`}${after}</dd>`;
@@ -97,9 +96,12 @@ function progressHtml(
   const t = webmailTexts(language);
   const states = COPY_STATES.filter((state) => copies[state]);
   if (states.length === 0) return html`<p>${t('answer.copy.unknown')}</p>`;
-  if (question.topic === 'list')
-    return html`<h2>${t('answer.allRecipients')}</h2>
+  if (question.topic === 'list') {
+    const isSplit = states.reduce((sum, state) => sum + (copies[state] ?? 0), 0) < question.count;
+    return html`<h2>${t(isSplit ? 'answer.someRecipients' : 'answer.allRecipients')}</h2>
+${isSplit && html`<p>${t('answer.split')}</p>`}
 <dl class="about">${states.map((state) => html`<dt>${t(`answer.copies.${state}`)}</dt><dd>${copies[state] ?? 0}</dd>`)}</dl>`;
+  }
   // After "Don’t send" or an expiry, the cause would only repeat the answer.
   const hasCause = cause !== undefined && copies.failed && (status === 'send' || status === 'closed');
   const text = [

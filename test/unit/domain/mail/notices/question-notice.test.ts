@@ -96,3 +96,8 @@ it('points out the words in which two addresses differ', () => {
     assert.equal(`${before}[${differing}]${after}`, expected);
   }
 });
+
+it('suggests an internationalised domain as people write it', () => {
+  const question = { ...TYPO, recipient: 'info@muller.example', suggestion: 'info@xn--mller-kva.example' };
+  assert.match(explainUnconfirmed('en', { question }), /Did you mean info@müller\.example\?/);
+});
