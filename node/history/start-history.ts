@@ -4,6 +4,7 @@ import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { ListHistoryCopies } from '#node/cluster/requests/history-copies.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import type { FindCorrespondents } from '#node/storage/trace/deliveries.ts';
 import { createLocalRecords } from './decisions/local-records.ts';
@@ -19,7 +20,7 @@ import {
   type Replication,
   type ReplicationDeps,
 } from './replication/open-replication.ts';
-import { createCorrespondentFinder } from './traces/lookups/find-correspondents.ts';
+import { createCorrespondentFinder, createWarmUpJob } from './traces/lookups/find-correspondents.ts';
 import { serveDeliveries } from './traces/lookups/find-deliveries.ts';
 import type { QueryGateways } from './traces/queries/cluster-traces.ts';
 import { type LocalTraces, openLocalTraces } from './traces/queries/local-traces.ts';
@@ -27,7 +28,7 @@ import { createGatewayQuerier, withHistoryCopies } from './traces/queries/query-
 
 interface HistoryPorts extends ReplicationDeps {
   readonly gateways: OtherGateways;
-  readonly peerProxy: Pick<PeerProxyClient, 'trace' | 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'trace' | 'adminRequest' | 'probes'>;
   readonly isInternal: (address: string) => boolean;
   /** For the lookups of `protect`. */
   readonly createCorrespondenceCheck: (queryGateways: QueryGateways) => CorrespondenceCheck;
@@ -69,6 +70,8 @@ export async function startHistory(ports: HistoryPorts): Promise<History> {
     isDemo: ports.settings.tryOut,
     log,
   });
+  const listRules = () => [...models.policy.allPublished()].flatMap(({ book }) => book.rules);
+  shutdown.add(startJobs(log, [createWarmUpJob(findCorrespondents, listRules)]));
   const hasCorrespondedWith = ports.createCorrespondenceCheck(queryGateways);
   shutdown.add(await serveDeliveries(layout, queryGateways, hasCorrespondedWith, findCorrespondents, log));
   return {

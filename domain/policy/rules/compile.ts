@@ -120,6 +120,9 @@ function compileExemptions({ rule, position }: CompiledRule, definitions: Defini
 export const testsConversation = ({ when }: Rule): boolean =>
   flattenConditions(when).some((single) => 'protectedConversation' in single);
 
+export const needsCorrespondents = (rule: Rule): boolean =>
+  isEnabled(rule) && (isQuestionRule(rule) || testsCorrespondent(rule));
+
 const testsCorrespondent = ({ when }: Rule): boolean =>
   flattenConditions(when).some((single) => 'firstContact' in single || 'lookAlike' in single);
 

@@ -1,6 +1,7 @@
 /**
- * The recipient check with 100,000 correspondents, half of them at one provider. The lookups take the path of `protect`, over the socket
- * to the trace index, with both ends in this process. The anchor is a search of the same traces for the recipient's exact address.
+ * The recipient check with 100,000 correspondents, half of them at one provider, and three messages to each. The lookups take the path of
+ * `protect`, over the socket to the trace index, with both ends in this process. The anchor is a search of the same traces for the
+ * recipient's exact address.
  */
 
 import assert from 'node:assert/strict';
@@ -26,6 +27,7 @@ import { ROUNDS, scaled } from './scale.ts';
 const CORRESPONDENTS = scaled(100_000);
 const AUTHORS = 400;
 const RECIPIENTS_PER_MESSAGE = 10;
+const MESSAGES_PER_CORRESPONDENT = 3;
 const LOOKUPS = 1_000;
 const SYLLABLES = 'an be ca do el fi ga ha in jo ka le mi no or pe ri sa to ul ve wi'.split(' ');
 const log = pino({ level: 'silent' });
@@ -52,7 +54,7 @@ async function connect(layout: Layout, traces: LocalTraces, shutdown: ShutdownSt
   const finder = createCorrespondentFinder({
     traces,
     gateways: { queryAll: async () => [] },
-    peerProxy: { trace: async () => null },
+    peerProxy: { trace: async () => null, probes: async () => [] },
     hasCurrentCopy: () => false,
     listOwnDomains: () => ['example.org'],
     isDemo: false,
@@ -88,8 +90,9 @@ async function measureMs(work: () => Promise<unknown>): Promise<number> {
 
 async function measure(layout: Layout, shutdown: ShutdownStack): Promise<BenchRow[]> {
   mkdirSync(layout.trace, { recursive: true });
-  for (let first = 0; first < CORRESPONDENTS; first += RECIPIENTS_PER_MESSAGE)
-    writeTrace(layout.trace, first, RECIPIENTS_PER_MESSAGE);
+  for (let round = 0; round < MESSAGES_PER_CORRESPONDENT; round += 1)
+    for (let first = 0; first < CORRESPONDENTS; first += RECIPIENTS_PER_MESSAGE)
+      writeTrace(layout.trace, first, RECIPIENTS_PER_MESSAGE);
   const traces = shutdown.add(await openLocalTraces(layout, log, {} as never, isOurs));
   await traces.handleQuery({ ask: 'parts', spoolIds: [] });
   const client = await connect(layout, traces, shutdown);

@@ -1,12 +1,16 @@
 /**
  * Tells the recipient checks what the history says about external addresses. The histories on this gateway must respond. Other gateways
- * are asked only about what is not known here, and one that does not respond is left out, so that mail flows without a majority.
+ * are asked only about what is not known here. One that is down or unreachable is left out, so that mail flows without a majority.
  */
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { assessRecipient } from '#domain/policy/correspondents/assess-recipient.ts';
 import { DomainSet } from '#domain/policy/correspondents/domain-set.ts';
 import type { AddressMatch } from '#domain/policy/correspondents/known-addresses.ts';
+import { needsCorrespondents } from '#domain/policy/rules/compile.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
@@ -16,6 +20,7 @@ import {
   traceResponseSchema,
 } from '#node/history/traces/queries/trace-query.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type {
   Correspondents,
@@ -26,12 +31,15 @@ import type {
 /** An index that takes longer is being converted or loaded, or has a backlog. */
 const LOCAL_TIMEOUT_MS = 3_000;
 const PEER_TIMEOUT_MS = 500;
+/** A gateway that is up, but has not responded for this long, counts as down. */
+const PEER_SILENCE_MS_MAX = 2 * MINUTE_MS;
+const WARM_UP_INTERVAL_MS = 5 * SECOND_MS;
 const RECIPIENTS_PER_QUERY = 25; // The query must fit in a URL.
 
 export interface CorrespondentPorts {
   readonly traces: Pick<LocalTraces, 'handleQuery'>;
   readonly gateways: Pick<OtherGateways, 'queryAll'>;
-  readonly peerProxy: Pick<PeerProxyClient, 'trace'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'trace' | 'probes'>;
   /** Whether this gateway has an up-to-date copy of that one's history. */
   readonly hasCurrentCopy: (node: string) => boolean;
   readonly listOwnDomains: (organisation: string) => readonly string[];
@@ -39,16 +47,35 @@ export interface CorrespondentPorts {
   readonly log: Log;
 }
 
+/** For each gateway that is up and whose history is missing, the monotonic time since which it has not responded. */
+type SilentSince = Map<string, number>;
+
 export function createCorrespondentFinder(ports: CorrespondentPorts): FindCorrespondents {
+  const silentSince: SilentSince = new Map();
   return (request) =>
-    findCorrespondents(ports, request).catch((error: Error) => {
+    findCorrespondents(ports, silentSince, request).catch((error: Error) => {
       ports.log.error({ error: error.message }, 'the index of correspondents cannot be read');
       return null;
     });
 }
 
+/**
+ * Loads the indexes before a message needs them, and keeps track of which gateways respond. It looks up a list that nobody has
+ * confirmed, which takes the whole path of a lookup.
+ */
+export const createWarmUpJob = (find: FindCorrespondents, listRules: () => readonly Rule[]): Job => ({
+  name: 'load the correspondents',
+  intervalMs: WARM_UP_INTERVAL_MS,
+  runAtStart: true,
+  detached: true,
+  run: () =>
+    listRules().some(needsCorrespondents) &&
+    find({ organisation: FIRST_ORGANISATION, author: null, recipients: [], listDigest: 'none' }),
+});
+
 async function findCorrespondents(
   ports: CorrespondentPorts,
+  silentSince: SilentSince,
   { organisation, author, recipients, listDigest }: CorrespondentsRequest,
 ): Promise<Correspondents | null> {
   const addresses = recipients.map((address) => address.toLowerCase());
@@ -70,7 +97,10 @@ async function findCorrespondents(
   const unknown = query.recipients.filter((address) => !matches.get(address)!.some(({ isKnown }) => isKnown));
   let { isListConfirmed } = local;
   if (unknown.length > 0 || (listDigest && !isListConfirmed)) {
-    for (const response of await askOtherGateways(ports, { ...query, recipients: unknown })) {
+    const { responses, silent } = await askOtherGateways(ports, { ...query, recipients: unknown });
+    // A missed confirmation of a list only repeats a question.
+    if (isWorthWaiting(silentSince, silent) && unknown.length > 0) return null;
+    for (const response of responses) {
       for (const [i, address] of response.recipients.entries())
         matches.get(address)!.push(...(response.matches[i] ?? []));
       isListConfirmed ||= response.isListConfirmed;
@@ -83,25 +113,45 @@ async function findCorrespondents(
   };
 }
 
+/** Records that exactly these gateways are silent now. Returns whether one of them may just be starting or loading its index. */
+function isWorthWaiting(silentSince: SilentSince, silent: readonly string[]): boolean {
+  const nowMs = performance.now();
+  for (const node of silentSince.keys()) if (!silent.includes(node)) silentSince.delete(node);
+  for (const node of silent) if (!silentSince.has(node)) silentSince.set(node, nowMs);
+  return [...silentSince.values()].some((sinceMs) => nowMs - sinceMs < PEER_SILENCE_MS_MAX);
+}
+
+interface PeerResponses {
+  readonly responses: readonly (CorrespondentMatches & Pick<CorrespondentsQuery, 'recipients'>)[];
+  /** The gateways that are up and reachable, but whose history was neither here nor served in time. */
+  readonly silent: readonly string[];
+}
+
 /** If any history is missing here, all are asked, because one may hold the copy of another that is down. */
 async function askOtherGateways(
   { gateways, peerProxy, hasCurrentCopy }: CorrespondentPorts,
   query: CorrespondentsQuery,
-): Promise<(CorrespondentMatches & Pick<CorrespondentsQuery, 'recipients'>)[]> {
+): Promise<PeerResponses> {
   const others = await gateways.queryAll(async (_node, isOutdated) => !isOutdated);
-  if (others.every(({ node }) => hasCurrentCopy(node))) return [];
+  if (others.every(({ node }) => hasCurrentCopy(node))) return { responses: [], silent: [] };
   const batches = Array.from(
     { length: Math.ceil(query.recipients.length / RECIPIENTS_PER_QUERY) || 1 },
     (_, i) => query.recipients.slice(i * RECIPIENTS_PER_QUERY, (i + 1) * RECIPIENTS_PER_QUERY),
   );
+  const missing = new Set<string>();
   async function ask(node: string, recipients: string[]) {
     const request = peerProxy.trace(node, JSON.stringify({ ...query, recipients }), PEER_TIMEOUT_MS);
     const text = await withTimeout(request, PEER_TIMEOUT_MS);
     const found = traceResponseSchema.safeParse(parseJsonOrNull(text ?? '')).data?.sources[0]?.correspondents;
+    if (!found && !hasCurrentCopy(node)) missing.add(node);
     return found ? [{ ...found, recipients }] : [];
   }
-  const responses = others.flatMap(({ node, response: canRespond }) =>
+  const requests = others.flatMap(({ node, response: canRespond }) =>
     canRespond ? batches.map((recipients) => ask(node, recipients)) : [],
   );
-  return (await Promise.all(responses)).flat();
+  const responses = (await Promise.all(requests)).flat();
+  // A gateway can hold its lease although this one cannot reach it.
+  const probes = missing.size > 0 ? await peerProxy.probes() : null;
+  for (const { node, isResponsive } of probes ?? []) if (!isResponsive) missing.delete(node);
+  return { responses, silent: [...missing] };
 }

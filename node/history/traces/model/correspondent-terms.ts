@@ -3,17 +3,19 @@
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { isErasedPlaceholder } from '#domain/users/erasure/scrub-record.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import { attemptOutcome } from './delivery-attempts.ts';
 import { hasStep } from './explain-outcome.ts';
+import type { RecipientStatus } from './message-status.ts';
 import type { MessageTrace, RecipientTrace } from './trace-model.ts';
 import type { DecisionRecord, MessageRecords } from './trace-records.ts';
 
 /**
- * `address`: `subject` is a known address. `list`: it is the digest of a confirmed list. `bounce`: it is an address for which a
- * message has bounced whose decision is in another gateway's history.
+ * `address`: `subject` is a known address. `list`: it is the digest of a confirmed list. `failure`: it is an address that a
+ * message may not have reached, whose decision is in another gateway's history.
  */
 export interface CorrespondentTerm {
-  readonly kind: 'address' | 'list' | 'bounce';
-  /** From `toScope`; empty for a bounce. */
+  readonly kind: 'address' | 'list' | 'failure';
+  /** From `toScope`; empty for a failure. */
   readonly scope: string;
   readonly subject: string;
   /** Empty if there is none, or they have been erased. */
@@ -46,12 +48,15 @@ function findWriter({ author, isAutomatic, sender, redirectOf }: DecisionRecord)
 const isDelivered = ({ recipient, status, copies }: RecipientTrace): boolean =>
   status === 'delivered' && copies.some(({ deliverTo }) => deliverTo === recipient);
 
+/** These void a confirmation. A message that has expired unread is `deleted`. */
+const FAILED_STATUSES: readonly RecipientStatus[] = ['bounced', 'recalled', 'deleted'];
+
 export function* listCorrespondentTerms(
   parts: MessageRecords,
   trace: MessageTrace,
 ): Generator<CorrespondentTerm> {
   const { decided } = parts;
-  if (!decided) return yield* listBounces(parts);
+  if (!decided) return yield* listFailures(parts);
   const writer = findWriter(decided);
   const author = writer !== null && isUsable(writer) ? writer : '';
   for (const [index, traced] of (trace.decision?.recipients ?? []).entries()) {
@@ -59,17 +64,22 @@ export function* listCorrespondentTerms(
     const { recipient, ruleBook: ruleSet, isConfirmed, confirmedList } = decided.recipients[index]!;
     const scope = toScope(ruleSet?.organisation ?? FIRST_ORGANISATION, decided.isDemo === true);
     if (confirmedList && author) yield { kind: 'list', scope, subject: confirmedList, author };
-    if (traced.status === 'bounced' || traced.hasUnverifiedBounce || !isUsable(recipient)) continue;
+    if (FAILED_STATUSES.includes(traced.status) || traced.hasUnverifiedBounce || !isUsable(recipient))
+      continue;
     if (isConfirmed || (writer !== null && isDelivered(traced)))
       yield { kind: 'address', scope, subject: recipient, author };
   }
 }
 
-function listBounces({ sent, notices = [] }: MessageRecords): CorrespondentTerm[] {
+function listFailures({ sent, mailbox = [], notices = [] }: MessageRecords): CorrespondentTerm[] {
   return [
-    ...sent.flatMap(({ isLate, recipients }) => (isLate ? recipients : [])),
+    ...sent.flatMap((record) => {
+      const outcome = attemptOutcome(record);
+      return record.isLate || outcome === 'failed' || outcome === 'deleted' ? record.recipients : [];
+    }),
+    ...mailbox.flatMap(({ act, recipient }) => (act === 'taken-back' || act === 'ended' ? recipient : [])),
     ...notices.flatMap(({ notice }) => (notice.result?.event === 'bounced' ? notice.recipient : [])),
   ]
     .filter(isUsable)
-    .map((subject) => ({ kind: 'bounce', scope: '', subject, author: '' }));
+    .map((subject) => ({ kind: 'failure', scope: '', subject, author: '' }));
 }

@@ -89,12 +89,22 @@ function applyDecision(parts: MessageRecords, record: DecisionRecord): MessageRe
     ...parts,
     decided: {
       ...record,
+      ...keepAuthorship(decided, record),
       recipients,
       ...(ciphertexts.length > 0 && { ciphertexts }),
       ...(redirectOf && { redirectOf }),
     },
     ...(holds.length > 0 && { holds }),
   };
+}
+
+/** A decision without a run of the pipeline, such as an operator's bounce, does not say who wrote the message. */
+function keepAuthorship(
+  earlier: DecisionRecord | null,
+  latest: DecisionRecord,
+): Pick<DecisionRecord, 'author' | 'isAutomatic'> {
+  if (earlier?.author === undefined || latest.author !== undefined) return {};
+  return { author: earlier.author, ...(earlier.isAutomatic && { isAutomatic: true }) };
 }
 
 type Redirect = DecisionRecord['redirectOf'];

@@ -24,7 +24,7 @@ export async function matchCorrespondents(
 
   const matches: CorrespondentMatches['matches'] = [];
   for (const address of recipients) {
-    const isInDoubt = histories.some((history) => history.hasBounce(address));
+    const isInDoubt = histories.some((history) => history.hasFailure(address));
     const isKnown = isListed(address) && (!isInDoubt || (await isKnownTogether(indexes, scope, address)));
     matches.push(
       isKnown ? [{ isKnown }] : addressSets.map((addresses) => addresses.compare(address, author)),
@@ -33,7 +33,7 @@ export async function matchCorrespondents(
   return { matches, isListConfirmed: isListConfirmed() };
 }
 
-/** One gateway may have delivered a message, and another received its bounce. */
+/** One gateway may have delivered a message, and another recorded its bounce or recall. */
 async function isKnownTogether(
   indexes: readonly TraceIndex[],
   scope: string,

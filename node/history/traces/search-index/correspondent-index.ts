@@ -1,6 +1,6 @@
 /**
  * The correspondents of one trace index, in memory: its distinct terms of the field `correspondent` (correspondent-terms.ts). They are
- * read once, without the messages, and then follow every write.
+ * read once, from correspondent-list.ts, and then follow every write.
  */
 
 import { memoised } from '#domain/kernel/memoised.ts';
@@ -11,44 +11,36 @@ import {
   formatCorrespondentTerm,
   parseCorrespondentTerm,
 } from '#node/history/traces/model/correspondent-terms.ts';
-import { toTerm } from '#node/history/traces/model/trace-terms.ts';
-import { isKnownTerm } from './address-list.ts';
+import { LIST_PREFIX, TERM_PREFIX } from './correspondent-list.ts';
 import type { Write } from './trace-keys.ts';
 import type { Store } from './trace-postings.ts';
 
-const PREFIX = `term!${toTerm('correspondent', '')}`;
 const KEYS_PER_READ = 1000;
 const MESSAGES_MAX = 20;
 
-const extractValue = (key: string): string => key.slice(PREFIX.length, key.indexOf('\u0000'));
-
 export class CorrespondentIndex {
   readonly #addressesByScope = new Map<string, KnownAddresses>();
-  /** The values of the other kinds of term. */
-  readonly #listsAndBounces = new Set<string>();
+  readonly #otherTerms = new Set<string>();
 
   /** Nothing may be written meanwhile. */
   static async load(store: Store, closeSignal: AbortSignal): Promise<CorrespondentIndex> {
     const index = new CorrespondentIndex();
-    for (let after = PREFIX; ; ) {
-      closeSignal.throwIfAborted();
-      const keys = await store.keys({ gt: after, lt: `${PREFIX}\uffff`, limit: KEYS_PER_READ }).all();
-      if (keys.length === 0) return index;
-      for (const value of new Set(keys.map(extractValue))) index.#set(value, 'add');
-      after = `${PREFIX}${extractValue(keys.at(-1)!)}\u0001`; // Skips that term's other messages.
+    const keys = store.keys({ gt: LIST_PREFIX, lt: `${LIST_PREFIX}\uffff`, highWaterMarkBytes: 256 * 1024 });
+    try {
+      for (;;) {
+        closeSignal.throwIfAborted();
+        const batch = await keys.nextv(KEYS_PER_READ);
+        if (batch.length === 0) return index;
+        for (const key of batch) index.#set(key, 'add');
+      }
+    } finally {
+      await keys.close();
     }
   }
 
-  /** Call this after each write to the store, and before the next. */
-  async follow(store: Store, writes: readonly Write[]): Promise<void> {
-    const deleted = new Set<string>();
-    for (const { type, key } of writes) {
-      if (!key.startsWith(PREFIX)) continue;
-      if (type === 'put') this.#set(extractValue(key), 'add');
-      else deleted.add(extractValue(key));
-    }
-    for (const value of deleted)
-      if (!(await isKnownTerm(store, toTerm('correspondent', value)))) this.#set(value, 'delete');
+  /** Takes the writes of `buildListWrites`, once they are stored. */
+  follow(listWrites: readonly Write[]): void {
+    for (const { type, key } of listWrites) this.#set(key, type === 'put' ? 'add' : 'delete');
   }
 
   getAddresses(scope: string): KnownAddresses {
@@ -59,24 +51,26 @@ export class CorrespondentIndex {
     return this.#has({ kind: 'list', scope, subject: digest, author });
   }
 
-  hasBounce(address: string): boolean {
-    return this.#has({ kind: 'bounce', scope: '', subject: address, author: '' });
+  hasFailure(address: string): boolean {
+    return this.#has({ kind: 'failure', scope: '', subject: address, author: '' });
   }
 
   #has(term: CorrespondentTerm): boolean {
-    return this.#listsAndBounces.has(formatCorrespondentTerm(term).toLowerCase());
+    return this.#otherTerms.has(formatCorrespondentTerm(term).toLowerCase());
   }
 
-  #set(value: string, change: 'add' | 'delete'): void {
+  #set(key: string, change: 'add' | 'delete'): void {
+    const value = key.slice(LIST_PREFIX.length);
     const { kind, scope, subject, author } = parseCorrespondentTerm(value);
     if (kind === 'address') this.getAddresses(scope)[change](subject, author);
-    else this.#listsAndBounces[change](value);
+    else this.#otherTerms[change](value);
   }
 }
 
 /** The spool ids of some of the messages that make the address known. */
 export async function findCorrespondence(store: Store, scope: string, address: string): Promise<string[]> {
-  const prefix = PREFIX + formatCorrespondentTerm({ kind: 'address', scope, subject: address, author: '' });
+  const prefix =
+    TERM_PREFIX + formatCorrespondentTerm({ kind: 'address', scope, subject: address, author: '' });
   const keys = await store.keys({ gt: prefix, lt: `${prefix}\uffff`, limit: MESSAGES_MAX }).all();
   return keys.map((key) => spoolIdFromTimeKey(key.slice(key.indexOf('\u0000') + 1)));
 }

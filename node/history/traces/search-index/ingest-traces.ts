@@ -11,16 +11,17 @@ import { readTraceBatches } from './trace-batches.ts';
 import { computeChanges } from './trace-changes.ts';
 import {
   buildMessageWrites,
-  collectAddressKeys,
+  collectListKeys,
   type OnWritten,
   storedIndexKeys,
   type Write,
   writeAll,
+  writeTerms,
 } from './trace-keys.ts';
 import type { Store } from './trace-postings.ts';
 
-const FORMAT = '5'; // Version of the key layout, and of how the terms are derived.
-/** The keys that any format derives from the messages. Release 0.1.0 had `addr!`, and no key `format`. */
+const FORMAT = '6'; // Version of the key layout, and of how the terms are derived.
+/** The keys that any format derives from the messages. Release 0.1.0 had no key `format`. */
 const DERIVED_PREFIXES = ['addr!', 'address!', 'term!', 'time!'];
 const REINDEX_BATCH_SIZE = 256;
 
@@ -51,7 +52,7 @@ async function reindex(store: Store, closeSignal: AbortSignal): Promise<void> {
     const keys = entries.flatMap((entry) => (notices.includes(entry) ? [] : storedIndexKeys(...entry)));
     after = last[0];
     await writeAll(store, [
-      ...[...keys, ...collectAddressKeys(keys)].map((key): Write => ({ type: 'put', key, value: '' })),
+      ...[...keys, ...collectListKeys(keys)].map((key): Write => ({ type: 'put', key, value: '' })),
       ...notices.map(([key]): Write => ({ type: 'del', key })),
       { type: 'put', key: 'reindexed', value: after },
     ]);
@@ -81,7 +82,6 @@ export async function ingest(
     }
     for (const [journal, checkpoint] of Object.entries(checkpoints))
       writes.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
-    await writeAll(store, writes);
-    await onWritten(store, writes);
+    await writeTerms(store, writes, onWritten);
   }
 }

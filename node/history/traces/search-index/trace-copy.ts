@@ -5,7 +5,7 @@ import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { createChangeRow, type Row } from '#node/storage/trace/change-log.ts';
 import { FLOW } from './flow-copy.ts';
 import type { Change } from './trace-changes.ts';
-import { buildMessageWrites, type OnWritten, type Write, writeAll } from './trace-keys.ts';
+import { buildMessageWrites, type OnWritten, type Write, writeTerms } from './trace-keys.ts';
 import type { Store } from './trace-postings.ts';
 import { retainedSinceMs } from './trace-removal.ts';
 
@@ -50,6 +50,5 @@ export async function writeCopiedRows(
   const [changeKey, changeValue] = await createChangeRow(store, changedKeys);
   const changeWrite: Write = { type: 'put', key: changeKey, value: changeValue };
   const allWrites = [...writes, ...buildMessageWrites(messages), changeWrite];
-  await writeAll(store, allWrites, { sync: true });
-  await onWritten(store, allWrites);
+  await writeTerms(store, allWrites, onWritten, { sync: true });
 }

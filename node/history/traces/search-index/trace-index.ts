@@ -6,7 +6,7 @@
  *
  * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of message-terms.ts;
  * `tail!<journal>` → checkpoint, written with or after the data it covers; and those of address-list.ts,
- * rejection-index.ts, flow-copy.ts and change-log.ts.
+ * correspondent-list.ts, rejection-index.ts, flow-copy.ts and change-log.ts.
  */
 
 import { join } from 'node:path';
@@ -80,7 +80,7 @@ export async function openTraceIndex(
   const expireJournals = createJournalExpirer(folders.journals);
   const writeLock = new Lock();
   let correspondents: CorrespondentIndex | null = null;
-  const onWritten: OnWritten = (store, writes) => correspondents?.follow(store, writes);
+  const onWritten: OnWritten = (listWrites) => correspondents?.follow(listWrites);
   let indexedTag: string | null = null;
   const catchUp = coalesceRuns((store) =>
     writeLock.run(async () => {
@@ -101,10 +101,15 @@ export async function openTraceIndex(
   const query = <T>(read: (store: Store) => Promise<T>): Promise<T> =>
     database.use((store) => catchUp(store).then(() => read(store)));
 
-  async function loadCorrespondents(store: Store): Promise<CorrespondentIndex> {
-    correspondents ??= await CorrespondentIndex.load(store, closeSignal);
-    return correspondents;
-  }
+  /** Replaces `outdated`, which serves lookups until then. */
+  const loadCorrespondents = (outdated: CorrespondentIndex | null): Promise<CorrespondentIndex> =>
+    query((store) =>
+      writeLock.run(async () => {
+        if (!correspondents || correspondents === outdated)
+          correspondents = await CorrespondentIndex.load(store, closeSignal);
+        return correspondents;
+      }),
+    );
 
   async function deleteExpired(store: Store, expiry: TraceExpiry): Promise<void> {
     let next: string | null = '';
@@ -131,8 +136,7 @@ export async function openTraceIndex(
         hits: await countRuleHits(store, sinceMs),
         adopted: await listAdoptedSince(store, sinceMs),
       })),
-    correspondents: async () =>
-      correspondents ?? query((store) => writeLock.run(() => loadCorrespondents(store))),
+    correspondents: async () => correspondents ?? loadCorrespondents(null),
     findCorrespondence: (scope, address) => query((store) => findCorrespondence(store, scope, address)),
     async awaitDeliveries() {
       if (readDeliveriesTag(folders.journals) !== indexedTag) await database.use(catchUp);
@@ -143,7 +147,10 @@ export async function openTraceIndex(
     async scrub(scrubber) {
       await database.use(catchUp); // The keys of another format would not be scrubbed.
       await database.rewrite(() => withoutErased(scrubber));
-      correspondents = null;
+      if (!correspondents) return;
+      await loadCorrespondents(correspondents).catch(() => {
+        correspondents = null; // The next lookup tries again, and reports the error.
+      });
     },
     async expire(expiry) {
       await query((store) => deleteExpired(store, expiry));

@@ -5,13 +5,14 @@ import { extractSearchTerms } from '#node/history/traces/model/message-terms.ts'
 import type { MessageRecords } from '#node/history/traces/model/trace-records.ts';
 import { termPrefix } from '#node/history/traces/model/trace-terms.ts';
 import { addressKey } from './address-list.ts';
+import { buildListWrites, toListKey } from './correspondent-list.ts';
 import type { Change } from './trace-changes.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
 
 export type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
 
-/** Called after a batch has been written. */
-export type OnWritten = (store: Store, writes: readonly Write[]) => Promise<void> | undefined;
+/** Called with the changes to the list of correspondents, once they have been written. */
+export type OnWritten = (listWrites: readonly Write[]) => void;
 
 export function indexKeys(
   parts: MessageRecords,
@@ -33,6 +34,10 @@ export const collectAddressKeys = (keys: readonly string[]): Set<string> =>
       .filter((key) => key.startsWith('term!'))
       .flatMap((key) => addressKey(key.slice('term!'.length, key.indexOf('\u0000'))) ?? []),
   );
+
+/** The keys of the lists of addresses and of correspondents, for an index that is being written anew. */
+export const collectListKeys = (keys: readonly string[]): Set<string> =>
+  collectAddressKeys(keys).union(new Set(keys.flatMap((key) => toListKey(key) ?? [])));
 
 /** Stores these messages, by ID, and updates their search terms. `text` is `parts` as JSON, if the caller has it. */
 export function buildMessageWrites(
@@ -56,6 +61,18 @@ export function buildMessageWrites(
   for (const key of [...allTerms].flatMap((term) => addressKey(term) ?? []))
     writes.push({ type: 'put', key, value: '' });
   return writes;
+}
+
+/** Like `writeAll`, for writes that add or delete terms. */
+export async function writeTerms(
+  store: Store,
+  writes: readonly Write[],
+  onWritten: OnWritten,
+  { sync = false } = {},
+): Promise<void> {
+  const listWrites = await buildListWrites(store, writes);
+  await writeAll(store, [...writes, ...listWrites], { sync });
+  onWritten(listWrites);
 }
 
 /** Writes atomically. A chained batch avoids the two copies that the array form makes of each entry. */

@@ -7,13 +7,15 @@ import { withoutDeletedKeys } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { type EditRows, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { deleteUnusedAddresses } from './address-list.ts';
+import { LIST_PREFIX } from './correspondent-list.ts';
 import {
   collectAddressKeys,
+  collectListKeys,
   indexKeys,
   type OnWritten,
   storedIndexKeys,
   type Write,
-  writeAll,
+  writeTerms,
 } from './trace-keys.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
 
@@ -66,17 +68,17 @@ export async function expireMessages(
   });
   await recordDeletion(store, oldestMs);
   const writes = keys.map((key): Write => ({ type: 'del', key }));
-  await writeAll(store, writes);
-  await onWritten(store, writes);
+  await writeTerms(store, writes, onWritten);
   await deleteUnusedAddresses(store, collectAddressKeys(keys));
   return timeKeys.at(-1) ?? null;
 }
 
-/** The list of addresses is derived again from the terms that remain. */
-function withAddresses(rows: readonly [string, string][]): [string, string][] {
+/** The lists of addresses and of correspondents are derived again from the terms that remain. */
+function withLists(rows: readonly [string, string][]): [string, string][] {
   const result: [string, string][] = [];
-  for (const [key, value] of rows) if (!key.startsWith('address!')) result.push([key, value || NO_VALUE]);
-  for (const key of collectAddressKeys(rows.map((row) => row[0]))) result.push([key, NO_VALUE]);
+  for (const [key, value] of rows)
+    if (!key.startsWith('address!') && !key.startsWith(LIST_PREFIX)) result.push([key, value || NO_VALUE]);
+  for (const key of collectListKeys(rows.map((row) => row[0]))) result.push([key, NO_VALUE]);
   return result;
 }
 
@@ -92,7 +94,7 @@ export function withoutOrphanedTerms(store: Store, beforeMs: number): EditRows<s
     );
     const orphans = new Set(expiredTerms.filter((_, i) => !exists[i]));
     const remaining = rows.filter((row) => !orphans.has(row));
-    return withAddresses(await withoutDeletedKeys(store, remaining));
+    return withLists(await withoutDeletedKeys(store, remaining));
   };
 }
 
@@ -109,6 +111,6 @@ export function withoutErased(scrub: RecordScrubber): EditRows<string> {
       for (const oldKey of storedIndexKeys(key, value)) obsolete.add(oldKey);
       for (const newKey of storedIndexKeys(key, scrubbed)) edited.push([newKey, NO_VALUE]);
     }
-    return withAddresses(edited);
+    return withLists(edited);
   };
 }

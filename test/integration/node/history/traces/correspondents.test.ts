@@ -6,17 +6,20 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { reason } from '#domain/policy/reasons.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
 import { derivePseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import {
   type CorrespondentPorts,
   createCorrespondentFinder,
+  createWarmUpJob,
 } from '#node/history/traces/lookups/find-correspondents.ts';
 import { type LocalTraces, openLocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import { traceQuerySchema } from '#node/history/traces/queries/trace-query.ts';
+import { CorrespondentIndex } from '#node/history/traces/search-index/correspondent-index.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { CorrespondentsRequest } from '#node/storage/trace/deliveries.ts';
@@ -57,22 +60,25 @@ async function startGateway(t: TestContext) {
   function writeAttempt(traceId: string, queueId: string, event: string, to = MIA, atMs = Date.now()): void {
     write('send', { traceId, queueId, atMs, event, recipients: [to], nextHop: 'mx', reply: '', tls: null });
   }
-  const find = (request: Partial<CorrespondentsRequest>, ports: Partial<CorrespondentPorts> = {}) =>
+  const createFinder = (ports: Partial<CorrespondentPorts> = {}) =>
     createCorrespondentFinder({
       traces,
       gateways: { queryAll: async () => [] },
-      peerProxy: { trace: async () => null },
+      peerProxy: { trace: async () => null, probes: async () => [] },
       hasCurrentCopy: () => false,
       listOwnDomains: () => ['example.org'],
       isDemo: false,
       log,
       ...ports,
-    })({ organisation: FIRST_ORGANISATION, author: ANNA, recipients: [], ...request });
+    });
+  const find = (request: Partial<CorrespondentsRequest>, ports: Partial<CorrespondentPorts> = {}) =>
+    createFinder(ports)({ organisation: FIRST_ORGANISATION, author: ANNA, recipients: [], ...request });
   return {
     layout,
     traces: () => traces,
     write,
     writeAttempt,
+    createFinder,
     find,
     check: async (
       address = MIA,
@@ -123,12 +129,14 @@ async function copyHistory(from: LocalTraces, to: LocalTraces): Promise<void> {
 /** A cluster with one other gateway. */
 const withPeer = (
   trace: CorrespondentPorts['peerProxy']['trace'],
-  isOutdated = false,
+  { isOutdated = false, isUp = true, isResponsive = true } = {},
 ): Partial<CorrespondentPorts> => ({
   gateways: {
-    queryAll: async (query) => [{ node: 'gw-2', name: '', response: await query('gw-2', isOutdated) }],
+    queryAll: async (query) => [
+      { node: 'gw-2', name: '', response: isUp ? await query('gw-2', isOutdated) : null },
+    ],
   },
-  peerProxy: { trace },
+  peerProxy: { trace, probes: async () => [{ node: 'gw-2', isResponsive, clockOffsetMs: 0, report: null }] },
 });
 
 it('knows an address as soon as it has been delivered to, in any case, and suggests it only to its author', async (t) => {
@@ -145,6 +153,7 @@ for (const [kind, message] of Object.entries<Message>({
   'a deferred message': { event: 'deferred' },
   'a bounced message': { event: 'bounced' },
   'a confirmed message that has bounced': { event: 'bounced', recipient: { isConfirmed: true } },
+  'a confirmed message that was deleted': { event: 'removed', recipient: { isConfirmed: true } },
   'a quarantined message': { event: null, recipient: { end: 'hold', copies: [] } },
   'an automatic reply': { decided: { isAutomatic: true } },
   "a mailbox's redirect": { decided: { author: null } },
@@ -202,6 +211,38 @@ it('knows the recipient of a webmail message whose notification has bounced only
   assert.deepEqual(await gateway.check(), KNOWN);
 });
 
+for (const act of ['taken-back', 'ended'])
+  for (const place of ['this', 'another'])
+    it(`forgets a confirmed address when ${place} gateway records its unread message as ${act}`, async (t) => {
+      const here = await startGateway(t);
+      const sending = place === 'this' ? here : await startGateway(t);
+      const copies = [{ queueId: 'copy', deliverTo: MIA, protection: 'webmail' }];
+      const spoolId = sending.send({ event: null, recipient: { copies, isConfirmed: true } });
+      sending.writeAttempt(spoolId, 'copy', 'delivered');
+      if (sending !== here) await copyHistory(sending.traces(), here.traces());
+      assert.deepEqual(await here.check(), KNOWN);
+      here.write('protect', { event: 'mailbox', act, atMs: Date.now(), spoolId, recipient: MIA });
+      await here.traces().handleQuery({ ask: 'parts', spoolIds: [] });
+      assert.deepEqual(await here.check(), UNKNOWN);
+    });
+
+for (const [kind, decided, expected] of [
+  ['a redirect', { author: null, sender: 'outsider@else.example' }, [UNKNOWN, UNKNOWN]],
+  ['an automatic reply', { isAutomatic: true }, [UNKNOWN, UNKNOWN]],
+  ["a user's message", { sender: BEN }, [KNOWN, CORRECTED]],
+] as const)
+  it(`remembers who wrote ${kind} after an operator has bounced another of its recipients`, async (t) => {
+    const gateway = await startGateway(t);
+    const spoolId = gateway.send({ decided });
+    gateway.send({
+      to: 'otto@other.example',
+      event: null,
+      decided: { ...decided, spoolId, author: undefined, isAutomatic: undefined },
+      recipient: { end: 'back-to-sender', why: 'returned-by-hand', copies: [] },
+    });
+    assert.deepEqual((await gateway.find({ recipients: [MIA, TYPO] }))?.recipients, expected);
+  });
+
 it('forgets an address when its last delivery bounces later', async (t) => {
   const gateway = await startGateway(t);
   const first = gateway.send();
@@ -211,6 +252,15 @@ it('forgets an address when its last delivery bounces later', async (t) => {
   assert.deepEqual(await gateway.check(), KNOWN);
   await gateway.bounceLate(second);
   assert.deepEqual((await gateway.find({ recipients: [MIA, TYPO] }))?.recipients, [UNKNOWN, UNKNOWN]);
+});
+
+it('forgets an address whose deliveries bounce together, before the index is loaded', async (t) => {
+  const gateway = await startGateway(t);
+  const first = gateway.send();
+  const second = gateway.send();
+  await gateway.traces().handleQuery({ ask: 'parts', spoolIds: [] });
+  await Promise.all([gateway.bounceLate(first), gateway.bounceLate(second)]);
+  assert.deepEqual(await gateway.check(), UNKNOWN);
 });
 
 it('forgets an address when its last trace expires', async (t) => {
@@ -237,9 +287,11 @@ for (const [erased, expected] of [
     const request = { recipients: [MIA, TYPO], listDigest: 'digest' };
     gateway.send({ recipient: { confirmedList: 'digest' } });
     assert.deepEqual(await gateway.find(request), { recipients: [KNOWN, CORRECTED], isListConfirmed: true });
+    const load = t.mock.method(CorrespondentIndex, 'load');
     await gateway
       .traces()
       .scrub(createRecordScrubber([{ ...derivePseudonym(erased, 'seed'), untilMs: Date.now() }]));
+    assert.equal(load.mock.callCount(), 1, 'loaded before a message needs it');
     assert.deepEqual(await gateway.find(request), { recipients: expected, isListConfirmed: false });
   });
 
@@ -251,26 +303,47 @@ it('knows the correspondents in an index of release 1.0.0, whose journals have r
     for (const journal of ['protect', 'send']) rmSync(join(gateway.layout.trace, `${journal}.jsonl`));
     const store = new ClassicLevel(gateway.layout.traceIndex);
     await store.clear({ gt: 'term!correspondent!', lt: 'term!correspondent"' });
+    await store.clear({ gt: 'addr!', lt: 'addr"' });
     await store.put('format', '4');
     await store.close();
   });
   assert.deepEqual(await gateway.check(TYPO), CORRECTED);
 });
 
-it('reads the terms after a restart, and not the messages', async (t) => {
+it('reads one key for each correspondent after a restart, and nothing for each message', async (t) => {
   const gateway = await startGateway(t);
   const recipients = Array.from({ length: 1200 }, (_, n) => `client-${n}@client.example`);
   for (const to of recipients) gateway.send({ to });
   await gateway.check();
   await gateway.restart(async () => {
     const store = new ClassicLevel(gateway.layout.traceIndex);
-    await store.clear({ gt: 'mail!', lt: 'mail"' });
+    for (const name of ['mail', 'term']) await store.clear({ gt: `${name}!`, lt: `${name}"` });
     await store.close();
   });
   assert.deepEqual(
     (await gateway.find({ recipients }))?.recipients,
     recipients.map(() => KNOWN),
   );
+});
+
+it('loads the index in the background, once a rule needs it', async (t) => {
+  const gateway = await startGateway(t);
+  const load = t.mock.method(CorrespondentIndex, 'load');
+  const asks: Rule = {
+    name: 'Ask',
+    when: { direction: 'outgoing' },
+    passes: [{ actions: [{ do: 'askSender' }] }],
+  };
+  const rules: Rule[] = [
+    { ...asks, disabled: true },
+    { ...asks, passes: [] },
+  ];
+  const job = createWarmUpJob(gateway.createFinder(), () => rules);
+  await job.run(t.signal);
+  assert.equal(load.mock.callCount(), 0);
+  rules.push(asks);
+  await job.run(t.signal);
+  assert.equal(load.mock.callCount(), 1);
 });
 
 it('reports an index that cannot be read as unavailable', async (t) => {
@@ -314,13 +387,47 @@ it('asks a gateway whose history is not here, about the unknown recipients only'
   });
 });
 
-it('responds without a gateway that hangs, fails or is outdated', async (t) => {
+it('responds without a gateway that is down, unreachable or outdated', async (t) => {
   const gateway = await startGateway(t);
   gateway.send();
   for (const ports of [
-    withPeer(() => new Promise(() => {})),
-    withPeer(async () => null),
-    withPeer(() => assert.fail('it would not understand the query'), true),
+    withPeer(() => assert.fail('it is down'), { isUp: false }),
+    withPeer(() => new Promise(() => {}), { isResponsive: false }),
+    withPeer(() => assert.fail('it would not understand the query'), { isOutdated: true }),
   ])
     assert.deepEqual(await gateway.check(TYPO, {}, ports), CORRECTED);
+});
+
+it('is unavailable for an unknown address while a gateway that is up does not respond', async (t) => {
+  const gateway = await startGateway(t);
+  gateway.send();
+  for (const ports of [withPeer(() => new Promise(() => {})), withPeer(async () => null)]) {
+    assert.equal(await gateway.find({ recipients: [TYPO] }, ports), null);
+    assert.deepEqual(await gateway.check(MIA, { listDigest: 'digest' }, ports), KNOWN);
+  }
+});
+
+it('counts a gateway as down after two minutes without a response, until it responds again', async (t) => {
+  const here = await startGateway(t);
+  const there = await startGateway(t);
+  there.send();
+  await there.check();
+  let isHanging = true;
+  const find = here.createFinder(
+    withPeer(async (_node, query) =>
+      isHanging ? null : JSON.stringify(await there.traces().handleQuery(JSON.parse(query))),
+    ),
+  );
+  const check = async () =>
+    (await find({ organisation: FIRST_ORGANISATION, author: ANNA, recipients: [TYPO] }))?.recipients[0];
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  for (const expected of [undefined, undefined, UNKNOWN, UNKNOWN]) {
+    assert.deepEqual(await check(), expected);
+    nowMs += MINUTE_MS;
+  }
+  isHanging = false;
+  assert.deepEqual(await check(), CORRECTED);
+  isHanging = true;
+  assert.equal(await check(), undefined);
 });

@@ -242,7 +242,7 @@ describe('the trace index', () => {
       assert.deepEqual(await findSpoolIds({ search: 'lea@' }), [MAIL_ID]);
       await index.close();
       await store.open();
-      assert.deepEqual(await store.keys({ gt: 'addr!', lt: 'addr!\uffff' }).all(), []);
+      assert.deepEqual(await store.keys({ gt: 'addr!lea', lt: 'addr!lea\uffff' }).all(), []);
       await store.close();
     });
 
