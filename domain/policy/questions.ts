@@ -16,7 +16,10 @@ export const VISIBLE_RECIPIENTS_DEFAULT = 25;
 export interface CorrespondentFacts {
   /** A message has been delivered to the address, or a sender has confirmed it. */
   readonly isKnown: boolean;
-  /** Set if the address is not known, and resembles a known address or domain, or a large provider's domain. */
+  /**
+   * Set if the address is not known, and resembles a known address or domain, an own domain or a large provider's. If its domain
+   * misspells one of the last two, it is set even for a known address, until a sender has confirmed that address.
+   */
   readonly lookAlike?: LookAlike | undefined;
   /** The author has confirmed before that this message's visible recipients may see each other. */
   readonly isListConfirmed?: true | undefined;

@@ -80,11 +80,17 @@ let expiredCount = 0;
 const assess = (address: string, author: string): CorrespondentFacts =>
   assessRecipient(
     address,
-    [known.has(address) ? { isKnown: true } : known.compare(address, author)],
+    [
+      known.has(address)
+        ? { isKnown: true, isConfirmed: known.isConfirmed(address) }
+        : known.compare(address, author),
+    ],
     ownDomains,
   );
 
 function remember({ atMs, author, recipients }: Message): void {
+  for (const address of recipients.filter((recipient) => assess(recipient, author).lookAlike))
+    known.confirmed.add(address);
   for (const address of recipients) {
     known.add(address, author);
     lastUsed.set(`${author} ${address}`, atMs);
@@ -100,6 +106,7 @@ function forgetBefore(beforeMs: number): void {
       if (lastUsed.get(`${author} ${used}`) !== atMs) continue;
       lastUsed.delete(`${author} ${used}`);
       known.delete(used, author);
+      if (!known.has(used)) known.confirmed.delete(used);
     }
   }
 }

@@ -9,7 +9,7 @@ const NAME_CHARS_MIN = 5;
 const SUFFIX = /(?:\.(?:ac|co|com|edu|gov|net|org)(?=\.[a-z]{2}$))?\.[^.]+$/;
 
 /** Without the top-level domain, or a suffix such as `.co.uk`. */
-const getName = (domain: string): string => domain.replace(SUFFIX, '');
+export const getName = (domain: string): string => domain.replace(SUFFIX, '');
 
 /** Subdomains do not count. */
 export const hasShortName = (domain: string): boolean =>
@@ -45,11 +45,23 @@ export class DomainSet {
     else this.#byAppearance.delete(appearance);
   }
 
-  /** The other members that are one keystroke away, followed by those with a name that looks the same, under any suffix. */
-  findSimilar(domain: string): string[] {
-    const twins = this.#byAppearance.get(toAppearance(domain))?.filter((member) => member !== domain) ?? [];
+  has(domain: string): boolean {
+    return this.#byAppearance.get(toAppearance(domain))?.includes(domain) === true;
+  }
+
+  /** The other members that are one keystroke away, followed by those with a name that looks the same, under the same suffix. */
+  findMisspelled(domain: string): string[] {
     const suffix = domain.slice(getName(domain).length);
-    const withSameSuffix = twins.filter((member) => member === getName(member) + suffix);
-    return [...new Set([...this.#domains.findNeighbours(domain), ...withSameSuffix, ...twins])];
+    const withSameSuffix = this.#findTwins(domain).filter((member) => member === getName(member) + suffix);
+    return [...this.#domains.findNeighbours(domain), ...withSameSuffix];
+  }
+
+  /** Those of `findMisspelled`, followed by the members with a name that looks the same, under another suffix. */
+  findSimilar(domain: string): string[] {
+    return [...new Set([...this.findMisspelled(domain), ...this.#findTwins(domain)])];
+  }
+
+  #findTwins(domain: string): string[] {
+    return this.#byAppearance.get(toAppearance(domain))?.filter((member) => member !== domain) ?? [];
   }
 }

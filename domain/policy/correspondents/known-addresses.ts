@@ -4,16 +4,24 @@ import { getDomain } from '#domain/formats/address/address.ts';
 import type { LookAlike } from '../questions.ts';
 import { DomainSet, hasShortName } from './domain-set.ts';
 import { KeystrokeSet } from './keystroke-set.ts';
-import { isProvider, isProviderTypo } from './mail-providers.ts';
+import { isProvider } from './mail-providers.ts';
+
+/** Stands for a known address or domain that the recipient resembles. */
+export interface Candidate extends LookAlike {
+  /** A sender has confirmed the suggested address. */
+  readonly isConfirmed?: boolean | undefined;
+}
 
 /** What one history says about a recipient. Gateways send this to each other. */
 export interface AddressMatch {
   readonly isKnown: boolean;
+  /** A sender has confirmed the address, with or without its `+tag`. */
+  readonly isConfirmed?: boolean | undefined;
   /** The address is known without its `+tag`. */
   readonly isMailboxKnown?: boolean | undefined;
   readonly isDomainKnown?: boolean | undefined;
-  readonly similarAddress?: LookAlike | undefined;
-  readonly similarDomain?: LookAlike | undefined;
+  readonly similarAddresses?: readonly Candidate[] | undefined;
+  readonly similarDomains?: readonly Candidate[] | undefined;
 }
 
 /** Letter pairs that look like one letter, and take two keystrokes. */
@@ -40,6 +48,8 @@ function listMisreadings(address: string): string[] {
 }
 
 export class KnownAddresses {
+  /** Those that a sender has confirmed. They must be added and deleted here as well. */
+  readonly confirmed = new Set<string>();
   readonly #authorsByAddress = new Map<string, readonly string[]>();
   /** For each domain, the number of its addresses that each author has used. */
   readonly #usesByDomain = new Map<string, Map<string, number>>();
@@ -72,42 +82,48 @@ export class KnownAddresses {
     return this.#authorsByAddress.has(address);
   }
 
+  /** With or without its `+tag`. */
+  isConfirmed(address: string): boolean {
+    return this.confirmed.has(address) || this.confirmed.has(withoutTag(address));
+  }
+
   /** Treats `address` as unknown. Suggests only what `author` has used. */
   compare(address: string, author: string | null): AddressMatch {
     const mailbox = withoutTag(address);
     const domain = getDomain(address);
     const isDomainKnown = this.#usesByDomain.has(domain);
+    const isMailboxKnown = mailbox !== address && this.has(mailbox);
     return {
       isKnown: false,
-      isMailboxKnown: mailbox !== address && this.has(mailbox),
+      isConfirmed: isMailboxKnown && this.confirmed.has(mailbox),
+      isMailboxKnown,
       isDomainKnown,
-      similarAddress: this.#findSimilarAddress(address, author),
-      similarDomain:
-        isDomainKnown || isProvider(domain) ? undefined : this.#findSimilarDomain(address, author),
+      similarAddresses: this.#listSimilarAddresses(address, author),
+      similarDomains: isDomainKnown || isProvider(domain) ? [] : this.#listSimilarDomains(address, author),
     };
   }
 
-  #findSimilarAddress(address: string, author: string | null): LookAlike | undefined {
+  #listSimilarAddresses(address: string, author: string | null): Candidate[] {
     const mailbox = withoutTag(address);
-    const similar = [...new Set([address, mailbox])]
+    return [...new Set([address, mailbox])]
       .flatMap((typed) => [...this.#addresses.findNeighbours(typed), ...listMisreadings(typed)])
-      .filter(
-        (known) => this.has(known) && withoutTag(known) !== mailbox && !isProviderTypo(getDomain(known)),
+      .filter((known) => this.has(known) && withoutTag(known) !== mailbox)
+      .map((known) =>
+        author && this.#authorsByAddress.get(known)!.includes(author) ? this.#suggest(known) : {},
       );
-    if (similar.length === 0) return undefined;
-    const suggestion = similar.find((known) => author && this.#authorsByAddress.get(known)!.includes(author));
-    if (suggestion === undefined) return {};
-    return { suggestion };
   }
 
-  #findSimilarDomain(address: string, author: string | null): LookAlike | undefined {
-    const similar = this.#domains
+  #listSimilarDomains(address: string, author: string | null): Candidate[] {
+    return this.#domains
       .findSimilar(getDomain(address))
-      .filter((known) => !hasShortName(known) && !isProviderTypo(known));
-    if (similar.length === 0) return undefined;
-    const used = similar.find((known) => author && this.#usesByDomain.get(known)!.has(author));
-    if (used === undefined) return {};
-    return { suggestion: withDomain(address, used) };
+      .filter((known) => !hasShortName(known))
+      .map((known) =>
+        author && this.#usesByDomain.get(known)!.has(author) ? this.#suggest(withDomain(address, known)) : {},
+      );
+  }
+
+  #suggest(suggestion: string): Candidate {
+    return { suggestion, isConfirmed: this.confirmed.has(suggestion) };
   }
 
   #countUse(domain: string, author: string, change: 1 | -1): void {

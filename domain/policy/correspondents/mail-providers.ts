@@ -1,6 +1,6 @@
 /** The domains of large mail providers, and the misspellings of them. */
 
-import { DomainSet, hasShortName } from './domain-set.ts';
+import { DomainSet, getName, hasShortName } from './domain-set.ts';
 
 const splitWords = (text: string): string[] => text.split(' ');
 const withSuffixes = (name: string, suffixes: string): string[] =>
@@ -36,8 +36,14 @@ export const isProvider = (domain: string): boolean => PROVIDERS.has(domain);
 export const findMeantProvider = (domain: string): string | undefined =>
   isProvider(domain) ? undefined : largeProviders.findSimilar(domain)[0];
 
-/** Such domains are registered to catch mail, so a delivery to one proves nothing. A short name may be that of a real company. */
-export function isProviderTypo(domain: string): boolean {
-  const provider = findMeantProvider(domain);
-  return provider !== undefined && !hasShortName(provider);
-}
+const COUNTRY_CODE = /\.[a-z]{2}$/;
+
+/** Country codes such as `at` and `it` are one keystroke apart, and a name is often in real use under both. */
+const differsInCountry = (a: string, b: string): boolean =>
+  getName(a) === getName(b) && COUNTRY_CODE.test(a) && COUNTRY_CODE.test(b);
+
+/** The large provider that `domain` misspells. A short name does not count, since its neighbours may be real companies. */
+export const findMisspelledProvider = (domain: string): string | undefined =>
+  largeProviders
+    .findMisspelled(domain)
+    .find((provider) => !hasShortName(provider) && !differsInCountry(domain, provider));

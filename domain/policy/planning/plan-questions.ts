@@ -28,6 +28,7 @@ const CONFIDENTIAL_SOURCES: readonly FloorSource[] = ['button', 'conversation', 
 
 const POSSIBLE_CORRESPONDENTS: readonly CorrespondentFacts[] = [
   { isKnown: true },
+  { isKnown: true, lookAlike: {} },
   { isKnown: false },
   { isKnown: false, lookAlike: {} },
 ];

@@ -15,7 +15,8 @@ export const RECIPIENT_CHECK_NAME = 'Check recipients';
 
 export function recipientCheckRule(check: Exclude<RecipientCheckChoice, 'off'>): Rule {
   const doubts: Condition[] = [
-    check === 'look-alike' ? { lookAlike: true } : { firstContact: true },
+    ...(check === 'first-contact' ? [{ firstContact: true }] : []),
+    { lookAlike: true },
     { visibleRecipientsOver: VISIBLE_RECIPIENTS_DEFAULT },
   ];
   return {

@@ -1,6 +1,6 @@
 /**
  * Tells the recipient checks what the history says about external addresses. The histories on this gateway must respond. Other gateways
- * are asked only about what is not known here. One that is down or unreachable is left out, so that mail flows without a majority.
+ * are asked only about what is in doubt here. One that is down or unreachable is left out, so that mail flows without a majority.
  */
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
@@ -94,23 +94,23 @@ async function findCorrespondents(
   const matches = new Map(
     query.recipients.map((address, i): [string, AddressMatch[]] => [address, local.matches[i]!]),
   );
-  const unknown = query.recipients.filter((address) => !matches.get(address)!.some(({ isKnown }) => isKnown));
+  const ownDomains = new DomainSet(ports.listOwnDomains(organisation));
+  const assess = (address: string) => assessRecipient(address, matches.get(address)!, ownDomains);
+  const doubtful = query.recipients.filter(
+    (address) => !matches.get(address)!.some(({ isKnown }) => isKnown) || assess(address).lookAlike,
+  );
   let { isListConfirmed } = local;
-  if (unknown.length > 0 || (listDigest && !isListConfirmed)) {
-    const { responses, silent } = await askOtherGateways(ports, { ...query, recipients: unknown });
+  if (doubtful.length > 0 || (listDigest && !isListConfirmed)) {
+    const { responses, silent } = await askOtherGateways(ports, { ...query, recipients: doubtful });
     // A missed confirmation of a list only repeats a question.
-    if (isWorthWaiting(silentSince, silent) && unknown.length > 0) return null;
+    if (isWorthWaiting(silentSince, silent) && doubtful.length > 0) return null;
     for (const response of responses) {
       for (const [i, address] of response.recipients.entries())
         matches.get(address)!.push(...(response.matches[i] ?? []));
       isListConfirmed ||= response.isListConfirmed;
     }
   }
-  const ownDomains = new DomainSet(unknown.length > 0 ? ports.listOwnDomains(organisation) : []);
-  return {
-    recipients: addresses.map((address) => assessRecipient(address, matches.get(address)!, ownDomains)),
-    isListConfirmed,
-  };
+  return { recipients: addresses.map(assess), isListConfirmed };
 }
 
 /** Records that exactly these gateways are silent now. Returns whether one of them may just be starting or loading its index. */

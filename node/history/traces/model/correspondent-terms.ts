@@ -10,15 +10,15 @@ import type { MessageTrace, RecipientTrace } from './trace-model.ts';
 import type { DecisionRecord, MessageRecords } from './trace-records.ts';
 
 /**
- * `address`: `subject` is a known address. `list`: it is the digest of a confirmed list. `failure`: it is an address that a
- * message may not have reached, whose decision is in another gateway's history.
+ * `address`: `subject` is a known address. `confirmed`: a sender has also confirmed it. `list`: it is the digest of a confirmed list.
+ * `failure`: it is an address that a message may not have reached, whose decision is in another gateway's history.
  */
 export interface CorrespondentTerm {
-  readonly kind: 'address' | 'list' | 'failure';
+  readonly kind: 'address' | 'confirmed' | 'list' | 'failure';
   /** From `toScope`; empty for a failure. */
   readonly scope: string;
   readonly subject: string;
-  /** Empty if there is none, or they have been erased. */
+  /** Empty if there is none, if they have been erased, and for `confirmed`. */
   readonly author: string;
 }
 
@@ -66,6 +66,7 @@ export function* listCorrespondentTerms(
     if (confirmedList && author) yield { kind: 'list', scope, subject: confirmedList, author };
     if (FAILED_STATUSES.includes(traced.status) || traced.hasUnverifiedBounce || !isUsable(recipient))
       continue;
+    if (isConfirmed) yield { kind: 'confirmed', scope, subject: recipient, author: '' };
     if (isConfirmed || (writer !== null && isDelivered(traced)))
       yield { kind: 'address', scope, subject: recipient, author };
   }

@@ -63,13 +63,16 @@ const correspondentsQuerySchema = z.strictObject({
 });
 export type CorrespondentsQuery = z.infer<typeof correspondentsQuerySchema>;
 
-const lookAlikeSchema = z.object({ suggestion: z.string().optional() });
+const candidatesSchema = z.array(
+  z.object({ suggestion: z.string().optional(), isConfirmed: z.boolean().optional() }),
+);
 const addressMatchSchema: z.ZodType<AddressMatch> = z.object({
   isKnown: z.boolean(),
+  isConfirmed: z.boolean().optional(),
   isMailboxKnown: z.boolean().optional(),
   isDomainKnown: z.boolean().optional(),
-  similarAddress: lookAlikeSchema.optional(),
-  similarDomain: lookAlikeSchema.optional(),
+  similarAddresses: candidatesSchema.optional(),
+  similarDomains: candidatesSchema.optional(),
 });
 const correspondentMatchesSchema = z.object({
   /** For each recipient, what each history says. */

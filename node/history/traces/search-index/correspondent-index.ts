@@ -63,14 +63,14 @@ export class CorrespondentIndex {
     const value = key.slice(LIST_PREFIX.length);
     const { kind, scope, subject, author } = parseCorrespondentTerm(value);
     if (kind === 'address') this.getAddresses(scope)[change](subject, author);
+    else if (kind === 'confirmed') this.getAddresses(scope).confirmed[change](subject);
     else this.#otherTerms[change](value);
   }
 }
 
-/** The spool ids of some of the messages that make the address known. */
-export async function findCorrespondence(store: Store, scope: string, address: string): Promise<string[]> {
-  const prefix =
-    TERM_PREFIX + formatCorrespondentTerm({ kind: 'address', scope, subject: address, author: '' });
+/** The spool ids of some of the messages that have this term. An empty author stands for any. */
+export async function findCorrespondence(store: Store, term: CorrespondentTerm): Promise<string[]> {
+  const prefix = TERM_PREFIX + formatCorrespondentTerm(term);
   const keys = await store.keys({ gt: prefix, lt: `${prefix}\uffff`, limit: MESSAGES_MAX }).all();
   return keys.map((key) => spoolIdFromTimeKey(key.slice(key.indexOf('\u0000') + 1)));
 }

@@ -14,6 +14,7 @@ import { Lock } from '#domain/kernel/lock.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { IsInternalAddress } from '#node/history/traces/flow/flow-counts.ts';
 import type { FlowHours } from '#node/history/traces/flow/flow-steps.ts';
+import type { CorrespondentTerm } from '#node/history/traces/model/correspondent-terms.ts';
 import type { MessageRecords } from '#node/history/traces/model/trace-records.ts';
 import { fileTag } from '#node/platform/files/file-tag.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -50,7 +51,7 @@ export interface TraceIndex {
   ruleHits(sinceMs: number): Promise<{ hits: RuleHitCount[]; adopted: string[] }>;
   /** Loaded on first use. Unlike the other queries, it does not wait for the journals' new lines after that. */
   correspondents(): Promise<CorrespondentIndex>;
-  findCorrespondence(scope: string, address: string): Promise<string[]>;
+  findCorrespondence(term: CorrespondentTerm): Promise<string[]>;
   /** Resolves once the decisions and deliveries in the journals are indexed. */
   awaitDeliveries(): Promise<void>;
   /** For a copy. */
@@ -137,7 +138,7 @@ export async function openTraceIndex(
         adopted: await listAdoptedSince(store, sinceMs),
       })),
     correspondents: async () => correspondents ?? loadCorrespondents(null),
-    findCorrespondence: (scope, address) => query((store) => findCorrespondence(store, scope, address)),
+    findCorrespondence: (term) => query((store) => findCorrespondence(store, term)),
     async awaitDeliveries() {
       if (readDeliveriesTag(folders.journals) !== indexedTag) await database.use(catchUp);
     },

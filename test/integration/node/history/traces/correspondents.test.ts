@@ -109,8 +109,8 @@ async function startGateway(t: TestContext) {
       if (event) writeAttempt(spoolId, `${spoolId}.0`, event, to, atMs);
       return spoolId;
     },
-    async bounceLate(spoolId: string): Promise<void> {
-      const bounced = { spoolId, outsideSource: undefined, recipients: [{ address: MIA, status: '5.1.1' }] };
+    async bounceLate(spoolId: string, address = MIA): Promise<void> {
+      const bounced = { spoolId, outsideSource: undefined, recipients: [{ address, status: '5.1.1' }] };
       for (const record of buildLateBounceRecords(bounced, Date.now())) write('protect', record);
       await traces.handleQuery({ ask: 'parts', spoolIds: [] });
     },
@@ -198,6 +198,28 @@ it('knows a confirmed address before its delivery, and a confirmed list for its 
   for (const request of [{ listDigest: 'another' }, { listDigest: 'Digest', author: BEN }])
     assert.equal((await gateway.find(request))?.isListConfirmed, false);
 });
+
+for (const [to, suggestion] of [
+  ['anna.berg@gmial.com', 'anna.berg@gmail.com'],
+  ['ben@exmaple.org', BEN],
+] as const)
+  it(`doubts ${to} after a delivery, unless a confirmation stands in any history`, async (t) => {
+    const here = await startGateway(t);
+    const there = await startGateway(t);
+    const doubted = { isKnown: true, lookAlike: { suggestion } };
+    const ports = withPeer(async (_node, query) =>
+      JSON.stringify(await there.traces().handleQuery(JSON.parse(query))),
+    );
+    here.send({ to });
+    assert.deepEqual(await here.check(to), doubted);
+    const spoolId = there.send({ to, recipient: { isConfirmed: true } });
+    assert.deepEqual(await there.check(to), KNOWN);
+    assert.deepEqual(await here.check(to, {}, ports), KNOWN);
+    await copyHistory(there.traces(), here.traces());
+    assert.deepEqual(await here.check(to), KNOWN);
+    await here.bounceLate(spoolId, to);
+    assert.deepEqual(await here.check(to), doubted);
+  });
 
 it('knows the recipient of a webmail message whose notification has bounced only once it has been read', async (t) => {
   const gateway = await startGateway(t);

@@ -18,7 +18,9 @@ function usedByAnna(...addresses: string[]): KnownAddresses {
 
 function findLookAlike(address: string, histories: KnownAddresses[], author: string | null = ANNA) {
   const matches = histories.map((known) =>
-    known.has(address) ? { isKnown: true } : known.compare(address, author),
+    known.has(address)
+      ? { isKnown: true, isConfirmed: known.isConfirmed(address) }
+      : known.compare(address, author),
   );
   return assessRecipient(address, matches, OWN_DOMAINS).lookAlike;
 }
@@ -65,11 +67,52 @@ it("reveals neither a colleague's address nor their domain", () => {
   }
 });
 
-it('never comes to trust or suggest a mistyped provider', () => {
-  const history = usedByAnna('mia@gmial.com');
-  assert.deepEqual(findLookAlike('otto@gmial.com', [history]), { suggestion: 'otto@gmail.com' });
-  assert.equal(findLookAlike('mia@gmail.com', [history]), undefined);
+for (const [domain, meant] of [
+  ['gmial.com', 'gmail.com'],
+  ['gmail.co', 'gmail.com'],
+  ['grnail.com', 'gmail.com'],
+  ['hopsital.example', 'hospital.example'],
+])
+  it(`neither trusts nor suggests an address at ${domain} until it has been confirmed`, () => {
+    const history = usedByAnna(`mia@${domain}`);
+    const find = (local: string) => findLookAlike(`${local}@${domain}`, [history]);
+    for (const local of ['mia', 'mia+lab', 'mai', 'otto'])
+      assert.deepEqual(find(local), { suggestion: `${local}@${meant}` });
+    history.confirmed.add(`mia@${domain}`);
+    for (const local of ['mia', 'mia+lab']) assert.equal(find(local), undefined);
+    assert.deepEqual(find('mai'), { suggestion: `mia@${domain}` });
+    assert.deepEqual(find('otto'), { suggestion: `otto@${meant}` });
+  });
+
+it('detects an error in an unconfirmed address at a misspelled domain, and suggests another or none', () => {
+  assert.deepEqual(findLookAlike('mia@gmiall.com', [usedByAnna('mia@gmial.com')]), {});
+  assert.deepEqual(findLookAlike('otto@gmiall.com', [usedByAnna('mia@gmial.com')]), {});
+  assert.deepEqual(findLookAlike('mia@gmail.com', [usedByAnna('mia@gmial.com', 'mio@gmail.com')]), {
+    suggestion: 'mio@gmail.com',
+  });
 });
+
+it('suggests an own domain that is one keystroke from another', () => {
+  const ownDomains = new DomainSet(['hospital.de', 'hospital.be']);
+  assert.deepEqual(assessRecipient('ben@hopsital.de', [], ownDomains).lookAlike, {
+    suggestion: 'ben@hospital.de',
+  });
+});
+
+for (const domain of ['laposte.fr', 'orange.com', 'outlook.nl', 'hotmail.at', 'yahoo.co.nz'])
+  it(`treats ${domain} like any other domain once an address there is known`, () => {
+    const meant = `anna.berg@${domain}`;
+    const mistyped = domain.replace(/^(.)(.)(.)/, '$1$3$2');
+    const history = usedByAnna(meant);
+    assert.ok(findLookAlike(meant, [usedByAnna()]));
+    for (const local of ['anna.berg', 'paul']) {
+      assert.equal(findLookAlike(`${local}@${domain}`, [history]), undefined);
+      assert.deepEqual(findLookAlike(`${local}@${mistyped}`, [history]), {
+        suggestion: `${local}@${domain}`,
+      });
+    }
+    assert.deepEqual(findLookAlike(`anna.brg@${domain}`, [history]), { suggestion: meant });
+  });
 
 it("trusts a known domain that resembles a provider's short name", () => {
   assert.deepEqual(findLookAlike('otto@aon.com', [usedByAnna()]), { suggestion: 'otto@aol.com' });

@@ -92,6 +92,15 @@ describe('beside the other rules', () => {
     assert.equal(decideWith('exceptSender', 'carol@example.org'), 'hold');
   });
 
+  it('it asks about a look-alike that mail has been delivered to, with either choice', () => {
+    const delivered = { ...partner, correspondent: { isKnown: true, lookAlike: {} } };
+    for (const checkRecipients of ['look-alike', 'first-contact'])
+      assert.equal(
+        planRecipient(compileRuleSet(fromChoices({ checkRecipients })), secure, delivered).end.kind,
+        'hold',
+      );
+  });
+
   it('it is explained after the deciding rule, if the recipient was checked', () => {
     const explain = (recipient: typeof partner): string[] =>
       explainRules(CHECKED, secure, recipient).flatMap(({ rule, holds }) => (holds ? rule : []));
