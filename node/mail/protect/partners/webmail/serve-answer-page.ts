@@ -12,6 +12,7 @@ import {
   type CopyState,
 } from '#node/partners/webmail/protocol/answer-page.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { SentMessages, SentRecipient } from '#node/storage/trace/sent-messages.ts';
 import { findRecalledRecipients } from './sender-requests.ts';
 import { defineHandler, type RequestHandler } from './serve-requests.ts';
@@ -69,10 +70,10 @@ async function waitForResult(ports: Ports, tokenData: QuestionToken, before: Pro
 }
 
 async function loadProgress(ports: Ports, { spoolId, question }: QuestionToken): Promise<Progress> {
-  const message = await Promise.race([
+  const message = await withTimeout(
     ports.sentMessages.byId(spoolId).catch(() => null),
-    sleep(TRACE_TIMEOUT_MS, null, { ref: false }),
-  ]);
+    TRACE_TIMEOUT_MS,
+  );
   const isInQuestion = ({ address }: SentRecipient): boolean =>
     question.topic === 'list' || addressKey(address) === addressKey(question.recipient);
   const recipients = message?.recipients.filter(isInQuestion) ?? [];
