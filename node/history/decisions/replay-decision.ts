@@ -11,6 +11,7 @@ import type { DecisionRecord } from '#domain/policy/planning/decision-record.ts'
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { parseQuarantineReason, USER_UNKNOWN } from '#domain/policy/planning/quarantine-reason.ts';
 import { describePlan, type PlanResult } from '#domain/policy/planning/result-text.ts';
+import { rewordUnappliedSteps } from '#domain/policy/planning/unapplied-steps.ts';
 import { effectiveFacts } from '#domain/policy/planning/variants.ts';
 import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
@@ -157,10 +158,11 @@ function findDifferences(
     ['details', serialiseSorted(recorded), serialiseSorted(replayed)],
   ];
   if (trace.ruleBook) {
-    // Later stages append their own reasons to those of the decision.
-    const traced = (trace.reasonCodes ?? trace.reasons).slice(0, expected.length);
+    // Later stages append their own reasons to those of the decision, and reword the steps that were not applied.
+    const planned = trace.reasonCodes ? rewordUnappliedSteps(expected, []) : expected;
+    const traced = rewordUnappliedSteps(trace.reasonCodes ?? trace.reasons, []).slice(0, planned.length);
     pairs.push(['trace', trace.rule ?? '', replayedPlan.rule ?? '']);
-    pairs.push(['trace', formatReasons(traced), formatReasons(expected)]);
+    pairs.push(['trace', formatReasons(traced), formatReasons(planned)]);
   }
   const differing = pairs.filter(([, before, after]) => before !== after);
   // If a part of the plan differs, so does the whole; report only the part.
