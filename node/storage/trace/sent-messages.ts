@@ -9,6 +9,8 @@ import type { BrowserMessages } from './browser-messages.ts';
 
 /** What the trace records about a copy in webmail, so that it can be recalled. */
 export interface WebmailCopyTrace {
+  /** The copy's name in the mailbox. If absent, it has the number in the queue id. */
+  readonly item?: string | undefined;
   /** The mailbox's name on the webmail servers. */
   readonly mailbox: string;
   /** `files`: the recipient got an email with a link to the attachments. `pdf`: they got the message as a PDF. */

@@ -144,11 +144,15 @@ it('asks once about a typo, while the other recipients get the message', async (
   );
   assert.deepEqual(listMail(internet, typo), []);
 
+  assert.doesNotMatch(await sealgate('trace', spoolId, '--replay'), /NOT the same/);
+
   await answerQuestion(links[0], 'send');
   assert.doesNotMatch(await waitForMail(internet, typo), /biopsy/);
   await waitForEnd(spoolId, /the sender confirmed the address/);
   assert.equal(listMail(internet, other).length, 1);
-  assert.match(await sealgate('trace', spoolId, '--replay'), /same/i);
+  const replay = await sealgate('trace', spoolId, '--replay');
+  assert.match(replay, /Check recipients/);
+  assert.doesNotMatch(replay, /NOT the same/);
 
   const again = await send([typo], { from: COLLEAGUE });
   await waitForEnd(again.spoolId, /delivered/i);
@@ -206,6 +210,18 @@ it('lets the sender recall a waiting copy by its subject, after which no answer 
   assert.match((await cli('--config', gateway.settingsFile)(...release)).err, /was deleted/);
   await waitForEnd(spoolId, /recalled/i);
   assert.deepEqual(listMail(internet, typo), []);
+});
+
+it('recalls each copy of a message that was sent in parts', async () => {
+  const recipients = [PATIENT, 'rita@gmial.com'];
+  const { name } = await send(recipients);
+  await answerQuestion((await waitForQuestion(name)).links[0], 'send');
+  await waitForMail(internet, recipients[1]);
+  for (const to of recipients.toReversed()) {
+    const mail = `From: ${DOCTOR}\r\nTo: ${to}\r\nSubject: {recall} ${name}\r\n\r\n`;
+    await submit(gateway.insidePort, { from: DOCTOR, to: [to], mail });
+    assert.doesNotMatch(await waitForMail(hospital, DOCTOR, 'Subject: Recalled', name, to), /already/);
+  }
 });
 
 it('leaves the mail of an application to the responsible person, who can release it', async () => {

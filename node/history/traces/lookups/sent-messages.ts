@@ -191,7 +191,7 @@ export function toOnlineCopies(copies: readonly CopyTrace[]): OnlineCopy[] {
   return copies.flatMap(({ queueId, deliverTo: address, protection, webmail }): OnlineCopy[] => {
     const [, copyId] = QUEUE_ID_PATTERN.exec(queueId) ?? [];
     if (protection !== 'webmail' || copyId === undefined) return [];
-    const copy = { item: `m.${copyId}`, address };
+    const copy = { item: webmail?.item ?? `m.${copyId}`, address };
     if (webmail) return [{ ...webmail, ...copy }];
     // A trace of an earlier version does not name the mailbox, without which a PDF's online copy cannot be found.
     const email = copies.find((other) => other.deliverTo === address && other.protection !== 'webmail');

@@ -77,6 +77,7 @@ const decidedSchema = z.looseObject({
           protection: z.string(),
           webmail: z
             .object({
+              item: z.string().optional(),
               mailbox: z.string(),
               part: z.enum(['files', 'pdf']).optional(),
               expiresAtMs: z.number().nullable(),

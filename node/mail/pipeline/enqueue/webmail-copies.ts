@@ -32,6 +32,7 @@ export async function createWebmailTracer(
     if (!mailbox) return undefined;
     const { record, item } = mailbox.delivery as Delivery;
     const part = getOnlinePart(copy, plan);
-    return { mailbox: record.mailbox, part, expiresAtMs: item?.expiresAtMs ?? null, author, topic };
+    const expiresAtMs = item?.expiresAtMs ?? null;
+    return { item: item?.name, mailbox: record.mailbox, part, expiresAtMs, author, topic };
   };
 }

@@ -14,9 +14,9 @@ import { parseContentChunks, withContent } from '#node/mail/pipeline/content/con
 import { findLinkableFiles } from '#node/mail/pipeline/content/linkable-files.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
-import { messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { getItemName } from './item-name.ts';
 import { getOnlineLocation } from './pdf-online.ts';
 
 interface SeparatedCopies {
@@ -59,7 +59,7 @@ function getAccountTarget(message: RewrittenMail, group: CopyGroup) {
   return {
     language: response.partnerLanguage,
     mailboxCopy: { ...group, index },
-    link: messageLink(response, messageItemName(message.header.spoolId, index)),
+    link: messageLink(response, getItemName(message.header, group, index)),
     untilMs: message.header.session.receivedAtMs + response.keepDays * DAY_MS,
     signIn: getMailboxSignInMethods(group.copy),
     sender: response.hasOwnPassword ? null : response.sharedBy,

@@ -12,14 +12,11 @@ import { unpackForPdf } from '#node/mail/pipeline/content/winmail.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { OnlineCopy, RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { findDisplayNames } from '#node/mail/pipeline/notify/display-names.ts';
-import {
-  type Delivery,
-  type MailboxRecord,
-  messageItemName,
-} from '#node/partners/webmail/protocol/delivery.ts';
+import type { Delivery, MailboxRecord } from '#node/partners/webmail/protocol/delivery.ts';
 import { encryptLinkPayload, linkDigest, linkToken } from '#node/partners/webmail/protocol/message-link.ts';
 import { sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { PDF_LINK_PATH, type PdfLinkPayload } from '#node/partners/webmail/protocol/pdf-link.ts';
+import { getItemName } from './item-name.ts';
 import {
   buildMessageMetadata,
   buildWebmailHeader,
@@ -35,7 +32,7 @@ export function getOnlineLocation(message: RewrittenMail, group: CopyGroup) {
   if (!response.online || !mailbox) return null;
   const { online } = response;
   const index = 2 * message.groupCount + group.index; // Numbered after the copies and their linked files (link-files.ts).
-  const name = messageItemName(message.header.spoolId, index);
+  const name = getItemName(message.header, group, index);
   const token = online.linkKey && linkToken(online.linkKey, mailbox.name, name);
   const path = token ? `${PDF_LINK_PATH}/${token}` : `pdf/${mailbox.name}/${name}`;
   const link = `${online.url.replace(/\/+$/, '')}/${path}`;

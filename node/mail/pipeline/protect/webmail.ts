@@ -23,12 +23,13 @@ import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/co
 import type { Protector, RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { composeNotice, getNoticeSigning } from '#node/mail/pipeline/notify/compose-notice.ts';
 import { findDisplayNames } from '#node/mail/pipeline/notify/display-names.ts';
-import { type Delivery, messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
+import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
 import { type MessageMetadata, sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { traceableMessageId } from '#node/storage/trace/notice-trace.ts';
+import { getItemName } from './item-name.ts';
 import { buildMessageAccess } from './mailbox-access.ts';
 
 /** Searchable attachment names. A message list holds all of them in memory. */
@@ -40,10 +41,11 @@ const IDENTIFYING_FIELDS = ['from', 'to', 'date', 'message-id'];
 type ReadyMailbox = Extract<MailboxResponse, { kind: 'ready' }>;
 
 export function createWebmailProtector(message: RewrittenMail, ports: PipelinePorts): Protector {
-  const { spoolId, session } = message.header;
+  const { session } = message.header;
   const writer = responsibleSender(message) ?? ''; // The plan never chooses webmail for a message without a sender.
 
-  return async (version, { encryptTo, index, copy, openingEvidence }) => {
+  return async (version, group) => {
+    const { encryptTo, index, copy, openingEvidence } = group;
     const [recipient = ''] = encryptTo;
     const access = message.mailboxes.get(recipient);
     if (access?.response.kind !== 'ready') throw new Error('no mailbox for the recipient');
@@ -52,7 +54,7 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     const isLinkedInMail = copy.linksFiles === true; // See link-files.ts.
     const { receivedAtMs: atMs } = session;
     const header = buildWebmailHeader(version, writer, atMs);
-    const name = messageItemName(spoolId, index);
+    const name = getItemName(message.header, group, index);
     const metadata = buildMessageMetadata(message, header, name, recipient);
     const signIn = getMailboxSignInMethods(copy);
     const { senderName = '', recipientName } = metadata;
