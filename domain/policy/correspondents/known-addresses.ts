@@ -4,7 +4,7 @@ import { getDomain } from '#domain/formats/address/address.ts';
 import type { LookAlike } from '../questions.ts';
 import { DomainSet, hasShortName } from './domain-set.ts';
 import { KeystrokeSet } from './keystroke-set.ts';
-import { isProvider } from './mail-providers.ts';
+import { findMisspelledProvider, isProvider } from './mail-providers.ts';
 
 /** Stands for a known address or domain that the recipient resembles. */
 export interface Candidate extends LookAlike {
@@ -107,10 +107,15 @@ export class KnownAddresses {
     const mailbox = withoutTag(address);
     return [...new Set([address, mailbox])]
       .flatMap((typed) => [...this.#addresses.findNeighbours(typed), ...listMisreadings(typed)])
-      .filter((known) => this.has(known) && withoutTag(known) !== mailbox)
+      .filter((known) => this.has(known) && withoutTag(known) !== mailbox && !this.#corrects(address, known))
       .map((known) =>
         author && this.#authorsByAddress.get(known)!.includes(author) ? this.#suggest(known) : {},
       );
+  }
+
+  /** Whether `address` has the provider that `known` misspells. Asking about it would question the correction. */
+  #corrects(address: string, known: string): boolean {
+    return findMisspelledProvider(getDomain(known)) === getDomain(address) && !this.confirmed.has(known);
   }
 
   #listSimilarDomains(address: string, author: string | null): Candidate[] {

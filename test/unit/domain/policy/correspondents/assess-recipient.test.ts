@@ -92,6 +92,10 @@ it('detects an error in an unconfirmed address at a misspelled domain, and sugge
   });
 });
 
+it('does not question the correction of a misspelled provider', () => {
+  assert.equal(findLookAlike('mia@gmail.com', [usedByAnna('mia@gmial.com')]), undefined);
+});
+
 it('suggests an own domain that is one keystroke from another', () => {
   const ownDomains = new DomainSet(['hospital.de', 'hospital.be']);
   assert.deepEqual(assessRecipient('ben@hopsital.de', [], ownDomains).lookAlike, {
