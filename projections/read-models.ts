@@ -139,6 +139,8 @@ export class ReadModels implements Projection<SavedModels> {
   position = 0n;
   /** Increases whenever the models change, even if `position` does not. */
   revision = 0n;
+  /** Increases with each recall of a message that this process applies. It is not saved. */
+  recallRevision = 0;
 
   /** `texts` stores the full certificates and keys of external users. */
   constructor(texts: TextStore = createMemoryTextStore()) {
@@ -184,6 +186,7 @@ export class ReadModels implements Projection<SavedModels> {
   applyProvisional(event: RecordedEvent): void {
     for (const projection of this.#projections) projection.apply(event);
     this.revision += 1n;
+    if (event.kind === 'WebmailLetterRecalled') this.recallRevision += 1;
   }
 
   save(): SavedModels {

@@ -67,11 +67,13 @@ const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [
   ),
 ];
 
-const decisionSteps = ({ reasons, reasonCodes }: RecipientDecision): Message[] =>
+type DecisionSteps = Pick<RecipientDecision, 'reasons' | 'reasonCodes'>;
+
+const decisionSteps = ({ reasons, reasonCodes }: DecisionSteps): Message[] =>
   reasonCodes?.filter((reasonCode) => typeof reasonCode !== 'string') ??
   reasons.flatMap((text) => LEGACY_STEPS.find(([prefix]) => text.startsWith(prefix))?.[1] ?? []);
 
-export const hasStep = (decision: RecipientDecision, prefix: string): boolean =>
+export const hasStep = (decision: DecisionSteps, prefix: string): boolean =>
   decisionSteps(decision).some(({ code }) => code.startsWith(prefix));
 
 export const isDecryptRequest = ({ reasonCodes = [] }: Pick<RecipientDecision, 'reasonCodes'>): boolean =>
@@ -85,7 +87,7 @@ export const isEncryptedBySender = (decision: RecipientDecision): boolean =>
 export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): boolean =>
   reasons.includes(ALREADY_PROCESSED);
 
-export const isDiscardedBySender = (decision: RecipientDecision): boolean =>
+export const isDiscardedBySender = (decision: DecisionSteps): boolean =>
   hasStep(decision, 'step.question.discarded');
 
 /** Whether a bounce is for a recipient whom the sender has not confirmed. */

@@ -9,7 +9,6 @@
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isSignMethod, type SignMethod } from '#domain/policy/facts.ts';
 import type { QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
-import type { QuestionWait } from '#domain/policy/questions.ts';
 import type { MailContext } from '#node/mail/context/context.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
@@ -23,6 +22,7 @@ import {
   releaseQuarantineEntry,
 } from '#node/storage/spool/quarantine-folder.ts';
 import type { MethodFinder } from './available-methods.ts';
+import type { QuestionCheck } from './question-waits.ts';
 
 const POLL_MS = 500; // Short, so that an operator sees a release take effect.
 const RECHECK_MS = 5 * MINUTE_MS;
@@ -35,8 +35,7 @@ export interface ReleasePorts extends Pick<MailContext, 'layout' | 'nowMs' | 'lo
   readonly hasNewKeys: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
   /** Whether the directories have responded for all these addresses. */
   readonly areResolved: (addresses: readonly string[]) => Promise<boolean>;
-  /** Returns why a message that waits for its sender must be decided again, or null. */
-  readonly checkQuestions: (spoolId: string, wait: QuestionWait) => Promise<string | null>;
+  readonly checkQuestions: QuestionCheck;
   /** Records in the quarantined message which rule to skip, or that it is to be bounced. */
   readonly applyRequest: (holdId: string, request: ReleaseRequest) => Promise<void>;
 }
@@ -91,7 +90,7 @@ async function findReleaseReason(
   cause: QuarantineCause,
 ): Promise<string | null> {
   const { waitsFor = [], sender, recipients } = quarantined;
-  if (quarantined.questionWait) return checkQuestions(quarantined.spoolId, quarantined.questionWait);
+  if (quarantined.questionWait) return checkQuestions(quarantined, quarantined.questionWait);
   if (cause === 'lookup-pending') return 'returned to the spool to wait for a lookup';
   if (cause === 'directory-pending')
     return (await areResolved([...(sender ? [sender] : []), ...recipients]))

@@ -19,7 +19,7 @@ import { applyReleaseRequest } from './apply-release-request.ts';
 import { createMethodFinder } from './available-methods.ts';
 import { createPreviewGate } from './preview-gate.ts';
 import { type QuarantinePool, serveQuarantine } from './quarantine-server.ts';
-import { checkQuestions } from './question-waits.ts';
+import { createQuestionCheck } from './question-waits.ts';
 import { releaseJob } from './release-watcher.ts';
 
 interface Ports extends Pick<MailContext, 'layout' | 'node' | 'models' | 'nowMs' | 'log'> {
@@ -61,7 +61,7 @@ export async function startQuarantine(ports: Ports): Promise<RunningProcess> {
         await directory.prefetch(addresses);
         return addresses.every((address) => !directory.getUserFacts(address).unknown);
       },
-      checkQuestions: (spoolId, wait) => checkQuestions(ports, spoolId, wait),
+      checkQuestions: createQuestionCheck(ports),
       applyRequest: (holdId, request) => applyReleaseRequest(layout, keys, holdId, request),
     }),
   ]);

@@ -1,5 +1,7 @@
 /** Waits until a quarantined message has been processed again, and finds out where it went. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RECALLED_EARLY_REASON } from '#domain/partners/webmail/recall-command.ts';
+import { isDiscardedBySender } from '#node/history/traces/model/explain-outcome.ts';
 import { failureCause } from '#node/history/traces/model/trace-model.ts';
 import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -67,7 +69,12 @@ async function findOutcome(
   }
   for (const [traced, end] of OUTCOME_BY_RESULT) {
     const result = results?.find((item) => item.end === traced);
-    if (result) return { end, rule: result.rule, why: end === 'queued' ? '' : failureCause(result) };
+    if (!result) continue;
+    // The rule would only have protected the message.
+    if (result.reasons.includes(RECALLED_EARLY_REASON))
+      return { end, rule: null, why: RECALLED_EARLY_REASON };
+    if (isDiscardedBySender(result)) return { end, rule: null, why: 'discarded-by-sender' };
+    return { end, rule: result.rule, why: end === 'queued' ? '' : failureCause(result) };
   }
   return null;
 }
