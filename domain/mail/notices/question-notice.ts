@@ -37,6 +37,8 @@ export function buildQuestionNotice(input: QuestionNoticeInput): NoticeContent {
     title,
     ...questions.map((question) => explainQuestion(language, question, only === undefined)),
     `${waiting} ${t('email.deadline', { time: expiresAt })}`,
+    // Keeps the sender from resending to everyone. The others may be in another SMTP transaction, and their outcome is not known.
+    ...(questions.every(({ topic }) => topic === 'address') ? [t('email.others')] : []),
   ];
   return {
     subject: isReminder ? t('email.reminder', { title }) : title,

@@ -46,6 +46,8 @@ export interface SentRecipient {
   readonly isDeleted: boolean;
   /** The notification has bounced or was deleted, so the recipient does not know of the message. */
   readonly isUnannounced?: true;
+  /** It has been removed unread from webmail. */
+  readonly isRecalled?: true;
 }
 
 export interface SentMessage {

@@ -116,6 +116,10 @@ it('asks about a typo, changes nothing when the link is opened, and sends to the
   assert.equal(await countAnswers(), 1);
   assert.ok(!hasMail('anna.berg@gmail.com'));
   assert.ok(!stage.gateway.output().includes(link.slice(-40)));
+
+  await stage.send({ to: [typo], subject: '{recall} Discharge letter' });
+  await reloadUntil(link, /has been recalled/);
+  assert.doesNotMatch(await readPage(), /Check again/);
 });
 
 it('deletes the copy after "Don’t send" without scripts, and ignores a second answer from another tab', async () => {
@@ -171,7 +175,8 @@ it('does not send a message that Alice has recalled while it waited', async () =
   const typo = 'emil@gmial.com';
   const [link = ''] = await sendAndOpenEmail([typo], 'X-ray');
   await stage.send({ to: [typo], subject: '{recall}' });
-  await reloadUntil(link, /You recalled the message/);
+  await reloadUntil(link, /has been recalled/);
+  await waitUntil(async () => (await findHeld(typo)) === undefined);
   assert.equal(await getAnswerButtons().count(), 0);
   assert.match(await (await stage.visitor().post(link, { do: 'send' })).text(), /changed nothing/);
   assert.ok(!hasMail(typo));

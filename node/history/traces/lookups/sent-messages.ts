@@ -183,6 +183,7 @@ function toSentRecipient(trace: RecipientTrace): SentRecipient {
     readAtMs: mailbox.find(({ act }) => act === 'read' || act === 'answered')?.atMs ?? null,
     isDeleted: hasExpired,
     ...(missing?.purpose === 'notification' && hasFailed(missing.status) && { isUnannounced: true }),
+    ...(status === 'recalled' && { isRecalled: true }),
   };
 }
 

@@ -77,12 +77,13 @@ async function loadProgress(ports: Ports, { spoolId, question }: QuestionToken):
   const isInQuestion = ({ address }: SentRecipient): boolean =>
     question.topic === 'list' || addressKey(address) === addressKey(question.recipient);
   const recipients = message?.recipients.filter(isInQuestion) ?? [];
-  // A recalled copy stays in the quarantine until it is next decided, but will not be sent.
+  // A copy that was recalled in the quarantine is traced as waiting, and then as deleted.
   const unsent = recipients.filter(({ status }) => status !== 'sent').map(({ address }) => address);
   const recalled = new Set(await findRecalledRecipients(ports, { spoolId, recipients: unsent }));
   const copies: Progress['copies'] = {};
   for (const recipient of recipients) {
-    const state = recalled.has(recipient.address) ? 'recalled' : toCopyState(recipient);
+    const state =
+      recipient.isRecalled || recalled.has(recipient.address) ? 'recalled' : toCopyState(recipient);
     copies[state] = (copies[state] ?? 0) + 1;
   }
   const delivery = question.topic === 'address' ? recipients[0]?.delivery : undefined;

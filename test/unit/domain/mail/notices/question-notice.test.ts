@@ -41,7 +41,9 @@ You may have meant:
   anna.berg@gmail.com
 The difference: “gmial” instead of “gmail”.
 
-Your message “Results” has not been sent to anna.berg@gmial.com yet. If you do not answer by Monday at 9, it will be returned as undeliverable.`,
+Your message “Results” has not been sent to anna.berg@gmial.com yet. If you do not answer by Monday at 9, it will be returned as undeliverable.
+
+Any other recipients are handled separately, and do not wait for this answer.`,
       buttons: [{ label: 'Review and decide', url: 'https://mail.example.org/0' }],
     });
   });
@@ -50,6 +52,7 @@ Your message “Results” has not been sent to anna.berg@gmial.com yet. If you 
     const { subject, buttons, text } = build([LIST, TYPO], { isReminder: true, subject: '' });
     assert.equal(subject, 'Reminder: Are these recipients correct?');
     assert.match(text, /12 external recipients.*Bcc.*Your message has not been sent/s);
+    assert.doesNotMatch(text, /other recipients/);
     assert.deepEqual(buttons, [
       { label: 'Review the visible recipients', url: 'https://mail.example.org/0' },
       { label: `Review ${recipient}`, url: 'https://mail.example.org/1' },

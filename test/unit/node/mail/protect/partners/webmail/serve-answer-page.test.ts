@@ -154,6 +154,7 @@ describe('a question is closed', () => {
   const CASES: readonly (readonly [string, Copy, RegExp])[] = [
     ['released', { status: 'sent', delivery: { state: 'waiting' } }, /has been released for delivery/],
     ['delivered', DELIVERED, /has been delivered/],
+    ['recalled from webmail', { status: 'sent', isRecalled: true }, /has been recalled/],
     ['bounced or deleted', FAILED, /was not delivered/],
     ['held for an invitation', { status: 'waiting', waitCause: 'invitation' }, /choose a password/],
   ];
@@ -178,7 +179,7 @@ describe('a question is closed', () => {
     } as const;
     const stream = messageStatusStream(waitingItemId(spoolId, recipient));
     await execute(ports.ledger, messageStatusDecider, stream, recall, nodeMeta('gateway', 'recall', '', 0));
-    assert.match(await visit('send'), /changed nothing.*You recalled the message/s);
+    assert.match(await visit('send'), /changed nothing.*has been recalled/s);
     assert.deepEqual(listEvents(), []);
   });
 });
