@@ -73,3 +73,10 @@ export interface QuestionWait {
   readonly remindAtMs?: number | undefined;
   readonly expiresAtMs: number;
 }
+
+export const QUESTION_EMAILS = ['question', 'reminder'] as const;
+export type QuestionEmailKind = (typeof QUESTION_EMAILS)[number];
+
+/** Part of the email's queue id, by which a trace recognises it. `recipients` are those of the message's envelope. */
+export const questionEmailKey = (kind: QuestionEmailKind, recipients: readonly string[]): string =>
+  `${kind} ${recipients.join(' ')}`;

@@ -172,7 +172,7 @@ export const DELAY_NOTICE_SERIAL = 'd';
 export const isDelayNoticeId = (id: string): boolean =>
   id.endsWith(`.${DELAY_NOTICE_SERIAL}`) && isQueueId(id);
 
-const namesDigest = (names: readonly string[]): string =>
+export const namesDigest = (names: readonly string[]): string =>
   hash('sha256', names.join('\n')).slice(0, RECIPIENTS_DIGEST_CHARS);
 
 /**

@@ -204,11 +204,9 @@ it('lets the sender recall a waiting copy by its subject, after which no answer 
   const mail = `From: ${DOCTOR}\r\nTo: ${typo}\r\nSubject: {recall} ${name}\r\n\r\n`;
   await submit(gateway.insidePort, { from: DOCTOR, to: [typo], mail });
   await waitUntil(async () => /recalled/i.test(await (await fetch(links[0])).text()));
-  await answerQuestion(links[0], 'send');
-  const [{ holdId }] = await listHeld(spoolId);
-  const release = ['quarantine', 'release', holdId, '--skip-rule', '--reason', 'checked by phone'];
-  assert.match((await cli('--config', gateway.settingsFile)(...release)).err, /was deleted/);
   await waitForEnd(spoolId, /recalled/i);
+  assert.deepEqual(await listHeld(spoolId), []);
+  await answerQuestion(links[0], 'send');
   assert.deepEqual(listMail(internet, typo), []);
 });
 
@@ -274,6 +272,9 @@ it('reminds once, and then bounces or keeps what cannot bounce, even if the rule
   await serversInSync(gateway, [BUILT_IN]);
   await answerQuestion(links[0], 'send');
   await waitForEnd(message.spoolId, /did not answer in time/);
+  const trace = await sealgate('trace', message.spoolId);
+  assert.match(trace, /question delivered.*reminder delivered/s);
+  assert.doesNotMatch(trace, / s {2}delivered/);
   assert.equal((await listHeld(withoutReports.spoolId)).length, 1);
   assert.equal(listQuestions().length, 2);
   assert.deepEqual([...listMail(internet, typo), ...listMail(internet, silentTypo)], []);

@@ -26,13 +26,12 @@ const isNotification = ({ recipients }: Report, { decision, answers }: MessageTr
 
 export function ReportDelivery({ report, message }: { report: Report; message: MessageTrace }) {
   const { t } = useTranslation();
+  const title = isNotification(report, message) ? 'mail.announcement' : 'mail.report';
   return (
     <div className="sg-copy">
       <Group gap="xs">
         <RowTitle long>
-          {t(isNotification(report, message) ? 'mail.announcement' : 'mail.report', {
-            to: report.recipients.join(', '),
-          })}
+          {t(report.question ? `mail.${report.question}` : title, { to: report.recipients.join(', ') })}
         </RowTitle>
         <MessageStatusBadge status={report.status} />
       </Group>

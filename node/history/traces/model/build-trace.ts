@@ -2,6 +2,7 @@
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { summarizeDelivery } from './delivery-attempts.ts';
 import { messageStatus, STATE_BY_STATUS } from './message-status.ts';
+import { findQuestionEmails } from './question-emails.ts';
 import { toNoticeTrace } from './recipient-notices.ts';
 import type { MessageTrace, MissingNotice, RecipientOutcome } from './trace-model.ts';
 import { createRecipientTracer, indexByName } from './trace-recipient.ts';
@@ -9,7 +10,7 @@ import type { MessageRecords, SendRecord } from './trace-records.ts';
 import { withoutUnverifiedBounces } from './verified-bounces.ts';
 
 /** Records of messages that this one triggered but that are not copies of it. */
-function findNotificationRecords({ decided, sent }: MessageRecords): SendRecord[] {
+export function findNotificationRecords({ decided, sent }: MessageRecords): SendRecord[] {
   const copies = new Set(
     decided?.recipients.flatMap((recipient) => recipient.copies.map((copy) => copy.queueId)),
   );
@@ -17,12 +18,14 @@ function findNotificationRecords({ decided, sent }: MessageRecords): SendRecord[
   return decided ? sent.filter((record) => !copies.has(record.queueId) && !record.isLate) : [];
 }
 
-function buildReports(notifications: readonly SendRecord[]): MessageTrace['reports'] {
+function buildReports(parts: MessageRecords, notifications: readonly SendRecord[]): MessageTrace['reports'] {
+  const questions = notifications.length > 0 ? findQuestionEmails(parts) : null;
   const reports = Object.groupBy(notifications, (record) => record.queueId);
   return Object.entries(reports).map(([queueId, records = []]) => ({
     queueId,
     recipients: [...new Set(records.flatMap((record) => record.recipients))],
     ...summarizeDelivery(records),
+    ...(questions?.has(queueId) && { question: questions.get(queueId) }),
   }));
 }
 
@@ -145,7 +148,7 @@ export function buildTrace(spoolId: string, parts: MessageRecords): MessageTrace
     sizeBytes: received?.sizeBytes ?? decided?.sizeBytes ?? 0,
     session: received && toSession(received),
     decision,
-    reports: buildReports(notifications),
+    reports: buildReports(parts, notifications),
     // Who replayed the decision, and when.
     looks: (parts.looks ?? []).map(({ atMs, by }) => ({ atMs, by })),
     state: STATE_BY_STATUS[status],

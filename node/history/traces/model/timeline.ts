@@ -1,7 +1,10 @@
 /** A message's trace as a timeline, oldest first, with the delay between entries. Pure. */
 
+import type { QuestionEmailKind } from '#domain/policy/questions.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
+import { findNotificationRecords } from './build-trace.ts';
 import { attemptOutcome, formatSecurity } from './delivery-attempts.ts';
+import { findQuestionEmails } from './question-emails.ts';
 import { noticeRecords } from './recipient-notices.ts';
 import {
   type DeliveryAttempt,
@@ -42,7 +45,7 @@ export interface TimelineEntry {
   /** For the `tls` method: the protocol, and how the server was authenticated. */
   readonly proof?: string;
   /** Present if the attempt was for a notice, and not for the message itself. */
-  readonly notice?: NoticePurpose;
+  readonly notice?: NoticePurpose | QuestionEmailKind;
 }
 
 type TimelineEvent = Omit<TimelineEntry, 'afterMs'>;
@@ -109,10 +112,16 @@ function* attemptEvents(parts: MessageRecords): Generator<TimelineEvent> {
 /** The records of `send`, and those of the message's notices. */
 function attemptRecords(
   parts: MessageRecords,
-): { readonly record: SendRecord; readonly notice?: NoticePurpose | undefined }[] {
+): { readonly record: SendRecord; readonly notice?: TimelineEntry['notice'] | undefined }[] {
   const { decided, notice: ownNotice, sent, notices = [] } = parts;
   const queued = decided?.recipients.flatMap((recipient) => recipient.notices ?? []) ?? [];
-  const purposes = new Map(queued.map(({ queueId, purpose }) => [queueId, purpose]));
+  const questions = findQuestionEmails(parts);
+  // While a message waits for its sender, no other email about it may read as its delivery either.
+  const others = questions ? findNotificationRecords(parts) : [];
+  const purposes = new Map<string, TimelineEntry['notice']>([
+    ...others.map(({ queueId }) => [queueId, questions?.get(queueId) ?? 'notification'] as const),
+    ...queued.map(({ queueId, purpose }) => [queueId, purpose] as const),
+  ]);
   const traced = (ownNotice ? [{ notice: ownNotice, sent }] : notices).flatMap((noticeParts) =>
     noticeRecords(noticeParts).map((record) => ({
       record:

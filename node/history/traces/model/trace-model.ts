@@ -6,6 +6,7 @@
 
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { parseQuarantineReason, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
+import type { QuestionEmailKind } from '#domain/policy/questions.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
@@ -149,6 +150,8 @@ export interface MessageTrace {
     readonly recipients: readonly string[];
     readonly status: RecipientStatus;
     readonly attempts: readonly DeliveryAttempt[];
+    /** Present if it is instead the email that asks the sender about recipients, or its reminder. */
+    readonly question?: QuestionEmailKind | undefined;
   }[];
   /** Who replayed the decision, and when. */
   readonly looks: readonly { readonly atMs: number; readonly by: string }[];

@@ -14,6 +14,7 @@ import { AWAITS_SENDER } from '#domain/policy/planning/quarantine-reason.ts';
 import {
   EXPIRE_AFTER_MS,
   type QuestionWait,
+  questionEmailKey,
   REMIND_AFTER_MS,
   type SenderQuestion,
 } from '#domain/policy/questions.ts';
@@ -98,7 +99,8 @@ async function composeQuestions(
   for (const question of questions)
     linked.push({ ...question, link: await createQuestionLink(ports.keys, { ...link, question }) });
   const expiresAt = formatZonedTime(expiresAtMs, language, resolveTimeZone(ports.settings));
-  const key = `${isReminder ? 'reminder' : 'questions'} ${message.header.envelope.recipients.map(({ address }) => address).join(' ')}`;
+  const recipients = message.header.envelope.recipients.map(({ address }) => address);
+  const key = questionEmailKey(isReminder ? 'reminder' : 'question', recipients);
   const organisation = findOwningOrganisation(author, message.domainOwners);
   const chunks = await composeNotice(message, ports, {
     kind: 'recipientQuestion',
