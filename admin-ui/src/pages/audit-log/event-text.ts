@@ -23,7 +23,8 @@ export function actorName(t: TFunction, actor: string): string {
 export function eventTitle(t: TFunction, { kind, payload }: AuditRow): string {
   // Without a rule to skip, the message is only processed again, and may well return to quarantine.
   if (kind === 'HeldMailReleased' && /"pastRule":\s*null/.test(payload)) return t('held.reprocessed');
-  return t(`event.${kind}`, kind);
+  const answer = kind === 'QuestionAnswered' && /"answer":\s*"(send|discard|expired)"/.exec(payload)?.[1];
+  return answer ? t(`log.answered.${answer}`) : t(`event.${kind}`, kind);
 }
 
 /** The item that the event concerns, or an empty string if the event's title says it all. */

@@ -22,7 +22,7 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
-import { Problems, StatusBadge } from '#ui/components/text.tsx';
+import { Caption, Problems, StatusBadge } from '#ui/components/text.tsx';
 import { describeRule } from './describe-rule.ts';
 import { useConditionKinds } from './editor/condition-kinds.ts';
 import { usePolicyScope } from './editor/policy-context.ts';
@@ -154,6 +154,7 @@ function useRuleColumns(
       render: ({ rule, followsOthers }) => (
         <>
           <RuleSentence rule={rule} followsOthers={followsOthers} />
+          {isQuestionRule(rule) && <Caption>{t('rules.anyPosition')}</Caption>}
           <Problems problems={draft?.ruleProblems(rule) ?? []} />
         </>
       ),
