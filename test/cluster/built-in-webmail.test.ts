@@ -11,6 +11,7 @@ import { request } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
+import { recipientCheckRule } from '#domain/policy/templates/recipient-check.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { freePort } from '#test/support/free-port.ts';
@@ -26,6 +27,7 @@ import {
 import { filledForm } from '#test/support/gateway/compose-form.ts';
 import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { answerQuestion, listQuestionPaths } from '#test/support/gateway/sender-questions.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { tlsServerFiles } from '#test/support/tls-server-files.ts';
@@ -90,7 +92,7 @@ describe('built-in webmail on a pair', () => {
     cluster = await ScratchCluster.start({ settings: { cluster: { offlineLimitMs: 3_600_000 } } });
     voter = cluster.first;
     await addDomain(voter, 'example.org');
-    await publishWebmailRules(voter);
+    await publishWebmailRules(voter, recipientCheckRule('look-alike'));
     await cluster.init();
   });
   after(() => cluster?.remove());
@@ -151,6 +153,16 @@ describe('built-in webmail on a pair', () => {
     assert.equal((await visitor.post(action, form)).status, 303);
     await standby.arrival(alice, ({ text }) => text.includes('Subject: My reply'));
     await waitUntilDelivered('standby', 'My reply');
+  });
+
+  it('asks about a look-alike on the standby alone, and acts on the answer', async () => {
+    const typo = 'mia@cleint.example';
+    await pdfStage(standby).send({ to: [typo], subject: 'Mistyped' });
+    const question = await standby.arrival(alice, ({ text }) => listQuestionPaths(text).length > 0);
+    assert.ok(question.text.includes(mia));
+    assert.ok(!standby.delivered.some(({ recipients }) => recipients.includes(typo)));
+    await answerQuestion(getUrl('standby') + listQuestionPaths(question.text)[0], 'send');
+    await standby.arrival(typo);
   });
 
   it("answers the add-in's requests on the standby alone", () => waitUntilServesAddIn('standby'));

@@ -32,11 +32,12 @@ export async function serversInSync(
   return rows;
 }
 
-export function publishWebmailRules(gateway: Gateway): Promise<void> {
+export function publishWebmailRules(gateway: Gateway, ...otherRules: object[]): Promise<void> {
   const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'back-to-sender' };
   return pdfStage(gateway).publish([
     { name: 'outgoing', when: { direction: 'outgoing' }, passes: [{ actions: [encrypt] }] },
     { name: 'replies', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'decrypt' }] }] },
+    ...otherRules,
   ] as never);
 }
 

@@ -35,7 +35,8 @@ let hospital: Postfix;
 let internet: Postfix;
 let webmailPort: number;
 
-const sealgate = (...args: string[]) => expectSuccess(cli('--config', gateway.settingsFile)(...args));
+const run = (...args: string[]) => cli('--config', gateway.settingsFile)(...args);
+const sealgate = (...args: string[]) => expectSuccess(run(...args));
 const waitUntil = (condition: () => boolean | Promise<boolean>) => until(condition, WAIT_MS, gateway.output);
 const decode = (mail: string): string => decodeQuotedPrintable(mail.replaceAll('\n', '\r\n'));
 const listMail = (server: Postfix, to: string): string[] =>
@@ -74,9 +75,19 @@ async function waitForQuestion(name: string, author = DOCTOR) {
 }
 
 async function waitForEnd(spoolId: string, pattern: RegExp): Promise<void> {
-  await waitUntil(async () => pattern.test(await sealgate('trace', spoolId)));
+  await waitUntil(async () => pattern.test((await run('trace', spoolId)).out));
   await waitUntil(async () => (await listHeld(spoolId)).length === 0);
 }
+
+const waitUntilDelivered = (spoolId: string) =>
+  waitUntil(async () => (await run('trace', '--state', 'delivered', '--json')).out.includes(spoolId));
+
+/** Decision records are written a moment after the trace. */
+const waitForReplay = (spoolId: string) =>
+  waitUntil(async () => {
+    const { out } = await run('trace', spoolId, '--replay');
+    return /Check recipients/.test(out) && /the same decision/.test(out) && !/NOT the same/.test(out);
+  });
 
 async function restartLater(byMs: number): Promise<void> {
   await gateway.stop();
@@ -127,7 +138,7 @@ it('asks once about a typo, while the other recipients get the message', async (
   await sealgate('webmail', 'enable', ...listener, '--url', 'https://mail.example.org/', '--reason', 'test');
   await serversInSync(gateway, [BUILT_IN]);
   await publish();
-  await waitForEnd((await send([PATIENT], { keywords: '' })).spoolId, /delivered/i);
+  await waitUntilDelivered((await send([PATIENT], { keywords: '' })).spoolId);
 
   const typo = 'anna.breg@partner.example';
   const other = 'lab@partner.example';
@@ -144,18 +155,16 @@ it('asks once about a typo, while the other recipients get the message', async (
   );
   assert.deepEqual(listMail(internet, typo), []);
 
-  assert.doesNotMatch(await sealgate('trace', spoolId, '--replay'), /NOT the same/);
+  await waitForReplay(spoolId);
 
   await answerQuestion(links[0], 'send');
   assert.doesNotMatch(await waitForMail(internet, typo), /biopsy/);
   await waitForEnd(spoolId, /the sender confirmed the address/);
   assert.equal(listMail(internet, other).length, 1);
-  const replay = await sealgate('trace', spoolId, '--replay');
-  assert.match(replay, /Check recipients/);
-  assert.doesNotMatch(replay, /NOT the same/);
+  await waitForReplay(spoolId);
 
   const again = await send([typo], { from: COLLEAGUE });
-  await waitForEnd(again.spoolId, /delivered/i);
+  await waitUntilDelivered(again.spoolId);
   assert.ok(
     !listMail(hospital, COLLEAGUE).some((mail) => mail.includes(again.name) && mail.includes('/confirm/')),
   );
