@@ -46,7 +46,7 @@ export async function askSender(
   const recipient = waiting[0] && message.recipientFacts.get(waiting[0].recipient);
   if (!recipient?.question) return { bounced, quarantined: message.quarantined, notices: [] };
 
-  const { spoolId, told = [] } = message.header; // legacy name
+  const { spoolId, told: notified = [] } = message.header; // legacy name
   const { askedAtMs } = recipient.question;
   const questions = new Map(
     waiting.flatMap((plan) =>
@@ -54,7 +54,7 @@ export async function askSender(
     ),
   );
   const isNew = waiting.some((plan) => !message.recipientFacts.get(plan.recipient)?.firstDecision?.questions);
-  const wasReminded = told.includes('reminder');
+  const wasReminded = notified.includes('reminder');
   const isReminder = !isNew && !wasReminded && Date.now() >= askedAtMs + REMIND_AFTER_MS;
   const questionWait: QuestionWait = {
     ids: [...questions.keys()],
