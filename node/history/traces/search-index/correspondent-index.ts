@@ -12,8 +12,7 @@ import {
   parseCorrespondentTerm,
 } from '#node/history/traces/model/correspondent-terms.ts';
 import { LIST_PREFIX, TERM_PREFIX } from './correspondent-list.ts';
-import type { Write } from './trace-keys.ts';
-import type { Store } from './trace-postings.ts';
+import type { Store, Write } from './trace-postings.ts';
 
 const KEYS_PER_READ = 1000;
 const MESSAGES_MAX = 20;

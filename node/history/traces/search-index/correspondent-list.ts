@@ -4,8 +4,7 @@
  */
 
 import { toTerm } from '#node/history/traces/model/trace-terms.ts';
-import type { Write } from './trace-keys.ts';
-import type { Store } from './trace-postings.ts';
+import type { Store, Write } from './trace-postings.ts';
 
 /** Earlier releases delete `addr!` when they convert the index, so a downgrade leaves nothing that an erasure would miss. */
 export const LIST_PREFIX = 'addr!correspondent!';

@@ -14,11 +14,10 @@ import {
   collectListKeys,
   type OnWritten,
   storedIndexKeys,
-  type Write,
   writeAll,
   writeTerms,
 } from './trace-keys.ts';
-import type { Store } from './trace-postings.ts';
+import type { Store, Write } from './trace-postings.ts';
 
 const FORMAT = '6'; // Version of the key layout, and of how the terms are derived.
 /** The keys that any format derives from the messages. Release 0.1.0 had no key `format`. */

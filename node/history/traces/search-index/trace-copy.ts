@@ -5,8 +5,8 @@ import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { createChangeRow, type Row } from '#node/storage/trace/change-log.ts';
 import { FLOW } from './flow-copy.ts';
 import type { Change } from './trace-changes.ts';
-import { buildMessageWrites, type OnWritten, type Write, writeTerms } from './trace-keys.ts';
-import type { Store } from './trace-postings.ts';
+import { buildMessageWrites, type OnWritten, writeTerms } from './trace-keys.ts';
+import type { Store, Write } from './trace-postings.ts';
 import { retainedSinceMs } from './trace-removal.ts';
 
 const MESSAGE = 'mail!';

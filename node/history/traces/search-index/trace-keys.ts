@@ -7,9 +7,7 @@ import { termPrefix } from '#node/history/traces/model/trace-terms.ts';
 import { addressKey } from './address-list.ts';
 import { buildListWrites, toListKey } from './correspondent-list.ts';
 import type { Change } from './trace-changes.ts';
-import { NO_VALUE, type Store } from './trace-postings.ts';
-
-export type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
+import { NO_VALUE, type Store, type Write } from './trace-postings.ts';
 
 /** Called with the changes to the list of correspondents, once they have been written. */
 export type OnWritten = (listWrites: readonly Write[]) => void;

@@ -7,6 +7,7 @@
 import type { ClassicLevel, KeyIterator } from 'classic-level';
 
 export type Store = ClassicLevel<string, string>;
+export type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
 
 /**
  * Stored in place of an empty value. classic-level 3.0.0 never frees its copy of one (`DisposeSliceBuffer` in

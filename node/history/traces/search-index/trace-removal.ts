@@ -14,10 +14,9 @@ import {
   indexKeys,
   type OnWritten,
   storedIndexKeys,
-  type Write,
   writeTerms,
 } from './trace-keys.ts';
-import { NO_VALUE, type Store } from './trace-postings.ts';
+import { NO_VALUE, type Store, type Write } from './trace-postings.ts';
 
 const EXPIRE_BATCH_SIZE = 256;
 
