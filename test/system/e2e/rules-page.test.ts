@@ -245,7 +245,7 @@ describe('the policy page', () => {
     await page.getByText('There is no rule for incoming mail').waitFor();
     const condition = (await readSavedDraft()).rules[0]?.when;
     assert.deepEqual(condition && 'all' in condition && condition.all.at(-1), {
-      sender: ['a@example.org', 'b@example.org', 'Doe, Jo <jo@example.org>'],
+      sender: ['a@example.org', 'b@example.org', 'jo@example.org'],
     });
     await page.getByRole('button', { name: 'Publish', exact: true }).click();
     await page.getByRole('dialog').getByText('There is no rule for incoming mail').waitFor();
