@@ -50,6 +50,8 @@ export interface Gateway extends MailContext {
   readonly cluster: ClusterClient;
   readonly gateways: GatewayWatch;
   readonly hasOtherGateways: () => boolean;
+  /** Whether a gateway of release 1.0.0 or earlier is up. */
+  readonly hasOutdatedGateway: () => boolean;
   readonly replyOrder: ReplyOrder;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
@@ -107,6 +109,7 @@ export async function connect(context: ProcessContext, shutdown: ShutdownStack):
     cluster,
     gateways: shutdown.add(watchGateways(cluster, ledger)),
     hasOtherGateways: () => otherGateways.length > 0,
+    hasOutdatedGateway: () => otherGateways.some(({ alive, maxLogFormat }) => alive && maxLogFormat < 6),
     replyOrder,
     keys,
     pdfKeys,

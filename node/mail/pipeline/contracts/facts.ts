@@ -184,6 +184,8 @@ export interface FactsResponse {
   readonly answerUrl?: string;
   /** Those of the request's `visibleRecipients` that are outside the sender's organisation. */
   readonly visibleExternal?: readonly string[];
+  /** A gateway of release 1.0.0 or earlier is up. */
+  readonly hasOutdatedGateway?: true;
   /** Senders get a notice only if they must act, and once when the gateway first encrypts for them. */
   readonly omitsRoutineNotices?: true;
   /** For a mobile number in the subject; absent if there is no SMS provider. */

@@ -38,6 +38,8 @@ export interface RewrittenMail extends PlannedMail {
   readonly groups: readonly CopyGroup[];
   /** Includes the groups that a previous gateway has sent. Linked files and online copies are numbered after them. */
   readonly groupCount: number;
+  /** Set in the stage `protect`, for the names of copies in webmail. */
+  readonly hasOutdatedGateway?: true;
   /** The author's keys, for plans that attach them. */
   readonly keyFiles: KeyFiles;
   /** The result of processing a mobile number in the subject. */

@@ -59,7 +59,7 @@ function getAccountTarget(message: RewrittenMail, group: CopyGroup) {
   return {
     language: response.partnerLanguage,
     mailboxCopy: { ...group, index },
-    link: messageLink(response, getItemName(message.header, group, index)),
+    link: messageLink(response, getItemName(message, group, index)),
     untilMs: message.header.session.receivedAtMs + response.keepDays * DAY_MS,
     signIn: getMailboxSignInMethods(group.copy),
     sender: response.hasOwnPassword ? null : response.sharedBy,

@@ -32,7 +32,7 @@ export function getOnlineLocation(message: RewrittenMail, group: CopyGroup) {
   if (!response.online || !mailbox) return null;
   const { online } = response;
   const index = 2 * message.groupCount + group.index; // Numbered after the copies and their linked files (link-files.ts).
-  const name = getItemName(message.header, group, index);
+  const name = getItemName(message, group, index);
   const token = online.linkKey && linkToken(online.linkKey, mailbox.name, name);
   const path = token ? `${PDF_LINK_PATH}/${token}` : `pdf/${mailbox.name}/${name}`;
   const link = `${online.url.replace(/\/+$/, '')}/${path}`;

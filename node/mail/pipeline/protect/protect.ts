@@ -56,6 +56,7 @@ export async function protectMessage(
     fromDomains: facts.fromDomains,
     domainOwners: facts.domainOwners,
     cloud: facts.cloud,
+    hasOutdatedGateway: facts.hasOutdatedGateway,
   };
   const recipientKeys = keysByAddress(facts);
   const signers = {

@@ -54,7 +54,7 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     const isLinkedInMail = copy.linksFiles === true; // See link-files.ts.
     const { receivedAtMs: atMs } = session;
     const header = buildWebmailHeader(version, writer, atMs);
-    const name = getItemName(message.header, group, index);
+    const name = getItemName(message, group, index);
     const metadata = buildMessageMetadata(message, header, name, recipient);
     const signIn = getMailboxSignInMethods(copy);
     const { senderName = '', recipientName } = metadata;

@@ -43,6 +43,7 @@ export interface FactPorts extends Pick<MailContext, 'models' | 'nowMs' | 'clock
   readonly search: Omit<PartnerKeySearch, 'hasNewKeys' | 'refresh'>;
   /** If absent, no message waits for a certificate. */
   readonly certificateWaits?: Pick<CertificateWaits, 'check' | 'wouldWait'>;
+  readonly hasOutdatedGateway?: () => boolean;
   /** The organisation that a listener is bound to; null if it is shared. */
   readonly findListenerOrganisation: (listener: string) => string | null;
 }
@@ -91,6 +92,7 @@ export async function gatherFacts(ports: FactPorts, request: FactsRequest): Prom
       recipients,
       publicSigners: signers.length > 0 ? signers : undefined,
       ...gatherFromSigners(ports, facts, request),
+      hasOutdatedGateway: ports.hasOutdatedGateway?.() || undefined,
       clockUncertainty: clockUncertainty ?? undefined,
       clockSlackMs: clockSlackMs > 0 ? clockSlackMs : undefined,
     };
