@@ -21,6 +21,8 @@ export interface CorrespondentFacts {
    * misspells one of the last two, it is set even for a known address, until a sender has confirmed that address.
    */
   readonly lookAlike?: LookAlike | undefined;
+  /** The address is unknown and resembles none here, but a gateway's history is out of reach. It counts as a look-alike. */
+  readonly isUncertain?: true | undefined;
   /** The author has confirmed before that this message's visible recipients may see each other. */
   readonly isListConfirmed?: true | undefined;
 }

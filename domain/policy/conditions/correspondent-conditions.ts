@@ -24,7 +24,7 @@ export const CORRESPONDENT_CONDITIONS = {
   }),
   lookAlike: booleanCondition({
     since: 9,
-    isTrue: (_mail, { correspondent }) => correspondent?.lookAlike !== undefined,
+    isTrue: (_mail, { correspondent }) => Boolean(correspondent?.lookAlike ?? correspondent?.isUncertain),
   }),
   visibleRecipientsOver,
 } as const;

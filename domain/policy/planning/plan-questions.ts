@@ -60,6 +60,7 @@ function applyRules(
     if (doubts.length === 0) continue;
     const { name, monitor } = rule.rule;
     steps.push(reason(monitor ? 'monitor.would.ask' : 'step.question.rule', { rule: name }));
+    if (correspondent?.isUncertain) steps.push(reason('step.question.uncertain'));
     if (monitor) continue;
     for (const doubt of doubts) if (!questions.has(doubt.topic)) questions.set(doubt.topic, doubt);
   }

@@ -1,6 +1,6 @@
 /**
  * Tells the recipient checks what the history says about external addresses. The histories on this gateway must respond. Other gateways
- * are asked only about what is in doubt here. One that is down or unreachable is left out, so that mail flows without a majority.
+ * are asked only about what is in doubt here. This needs no majority: if a history is out of reach, an unknown address is uncertain.
  */
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
@@ -8,6 +8,7 @@ import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { assessRecipient } from '#domain/policy/correspondents/assess-recipient.ts';
 import { DomainSet } from '#domain/policy/correspondents/domain-set.ts';
 import type { AddressMatch } from '#domain/policy/correspondents/known-addresses.ts';
+import type { CorrespondentFacts } from '#domain/policy/questions.ts';
 import { needsCorrespondents } from '#domain/policy/rules/compile.ts';
 import type { Rule } from '#domain/policy/rules/rule.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
@@ -100,17 +101,27 @@ async function findCorrespondents(
     (address) => !matches.get(address)!.some(({ isKnown }) => isKnown) || assess(address).lookAlike,
   );
   let { isListConfirmed } = local;
+  let isComplete = true;
   if (doubtful.length > 0 || (listDigest && !isListConfirmed)) {
-    const { responses, silent } = await askOtherGateways(ports, { ...query, recipients: doubtful });
+    const { responses, silent, unanswered } = await askOtherGateways(ports, {
+      ...query,
+      recipients: doubtful,
+    });
     // A missed confirmation of a list only repeats a question.
     if (isWorthWaiting(silentSince, silent) && doubtful.length > 0) return null;
+    const copied = new Set([local, ...responses].flatMap((response) => response.copied));
+    isComplete = unanswered.every((node) => copied.has(node));
     for (const response of responses) {
       for (const [i, address] of response.recipients.entries())
         matches.get(address)!.push(...(response.matches[i] ?? []));
       isListConfirmed ||= response.isListConfirmed;
     }
   }
-  return { recipients: addresses.map(assess), isListConfirmed };
+  const toFacts = (address: string): CorrespondentFacts => {
+    const facts = assess(address);
+    return isComplete || facts.isKnown || facts.lookAlike ? facts : { ...facts, isUncertain: true };
+  };
+  return { recipients: addresses.map(toFacts), isListConfirmed };
 }
 
 /** Records that exactly these gateways are silent now. Returns whether one of them may just be starting or loading its index. */
@@ -125,6 +136,8 @@ interface PeerResponses {
   readonly responses: readonly (CorrespondentMatches & Pick<CorrespondentsQuery, 'recipients'>)[];
   /** The gateways that are up and reachable, but whose history was neither here nor served in time. */
   readonly silent: readonly string[];
+  /** Those, and the gateways that are down, unreachable or outdated. */
+  readonly unanswered: readonly string[];
 }
 
 /** If any history is missing here, all are asked, because one may hold the copy of another that is down. */
@@ -133,7 +146,7 @@ async function askOtherGateways(
   query: CorrespondentsQuery,
 ): Promise<PeerResponses> {
   const others = await gateways.queryAll(async (_node, isOutdated) => !isOutdated);
-  if (others.every(({ node }) => hasCurrentCopy(node))) return { responses: [], silent: [] };
+  if (others.every(({ node }) => hasCurrentCopy(node))) return { responses: [], silent: [], unanswered: [] };
   const batches = Array.from(
     { length: Math.ceil(query.recipients.length / RECIPIENTS_PER_QUERY) || 1 },
     (_, i) => query.recipients.slice(i * RECIPIENTS_PER_QUERY, (i + 1) * RECIPIENTS_PER_QUERY),
@@ -150,8 +163,11 @@ async function askOtherGateways(
     canRespond ? batches.map((recipients) => ask(node, recipients)) : [],
   );
   const responses = (await Promise.all(requests)).flat();
+  const unanswered = others.flatMap(({ node, response: canRespond }) =>
+    missing.has(node) || (!canRespond && !hasCurrentCopy(node)) ? node : [],
+  );
   // A gateway can hold its lease although this one cannot reach it.
   const probes = missing.size > 0 ? await peerProxy.probes() : null;
   for (const { node, isResponsive } of probes ?? []) if (!isResponsive) missing.delete(node);
-  return { responses, silent: [...missing] };
+  return { responses, silent: [...missing], unanswered };
 }

@@ -79,8 +79,11 @@ export async function openLocalTraces(
       return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...copies]) };
     }
     if (query.ask === 'correspondents') {
-      const copies = (await replicas.list()).map(([, index]) => index);
-      return localResponse({ correspondents: await matchCorrespondents(ownIndex, copies, query) });
+      const copies = await replicas.list();
+      const indexes = copies.map(([, index]) => index);
+      const copied = copies.map(([origin]) => findOwner(origin).node);
+      const matches = await matchCorrespondents(ownIndex, indexes, query);
+      return localResponse({ correspondents: { ...matches, copied } });
     }
     const { origin = null } = query;
     if (query.ask === 'flow') {

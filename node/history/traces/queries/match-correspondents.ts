@@ -15,7 +15,7 @@ export async function matchCorrespondents(
   own: TraceIndex,
   replicas: readonly TraceIndex[],
   { organisation, isDemo, author, recipients, listDigest }: CorrespondentsQuery,
-): Promise<CorrespondentMatches> {
+): Promise<Omit<CorrespondentMatches, 'copied'>> {
   const indexes = [own, ...replicas];
   const scope = toScope(organisation, isDemo);
   const histories = await Promise.all(indexes.map((index) => index.correspondents()));

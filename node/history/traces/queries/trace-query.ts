@@ -78,6 +78,8 @@ const correspondentMatchesSchema = z.object({
   /** For each recipient, what each history says. */
   matches: z.array(z.array(addressMatchSchema)),
   isListConfirmed: z.boolean(),
+  /** The gateways whose histories were read from a copy. */
+  copied: z.array(z.string()),
 });
 export type CorrespondentMatches = z.infer<typeof correspondentMatchesSchema>;
 

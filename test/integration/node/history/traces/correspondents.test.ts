@@ -32,6 +32,7 @@ const BEN = 'ben@example.org';
 const MIA = 'mia.lopez@client.example';
 const TYPO = 'mia.lpoez@client.example';
 const KNOWN = { isKnown: true };
+const UNCERTAIN = { isKnown: false, isUncertain: true };
 const UNKNOWN = { isKnown: false };
 const CORRECTED = { isKnown: false, lookAlike: { suggestion: MIA } };
 const log = pino({ level: 'silent' });
@@ -416,8 +417,19 @@ it('responds without a gateway that is down, unreachable or outdated', async (t)
     withPeer(() => assert.fail('it is down'), { isUp: false }),
     withPeer(() => new Promise(() => {}), { isResponsive: false }),
     withPeer(() => assert.fail('it would not understand the query'), { isOutdated: true }),
-  ])
-    assert.deepEqual(await gateway.check(TYPO, {}, ports), CORRECTED);
+  ]) {
+    const found = await gateway.find({ recipients: [MIA, TYPO, 'otto@other.example'] }, ports);
+    assert.deepEqual(found?.recipients, [KNOWN, CORRECTED, UNCERTAIN]);
+  }
+});
+
+it('is certain about an unknown address if a gateway that is down has left a copy', async (t) => {
+  const here = await startGateway(t);
+  const there = await startGateway(t);
+  there.send();
+  await copyHistory(there.traces(), here.traces());
+  const ports = withPeer(() => assert.fail('it is down'), { isUp: false });
+  assert.deepEqual(await here.check('otto@other.example', {}, ports), UNKNOWN);
 });
 
 it('is unavailable for an unknown address while a gateway that is up does not respond', async (t) => {
@@ -444,7 +456,7 @@ it('counts a gateway as down after two minutes without a response, until it resp
     (await find({ organisation: FIRST_ORGANISATION, author: ANNA, recipients: [TYPO] }))?.recipients[0];
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
-  for (const expected of [undefined, undefined, UNKNOWN, UNKNOWN]) {
+  for (const expected of [undefined, undefined, UNCERTAIN, UNCERTAIN]) {
     assert.deepEqual(await check(), expected);
     nowMs += MINUTE_MS;
   }

@@ -144,6 +144,12 @@ describe('without the history', () => {
     assert.equal(need({ rules: [hold, REST], message: ORDINARY }), 'required');
   });
 
+  it("asks about an unknown address while a gateway's part is out of reach", () => {
+    const { questions, reasons } = plan({ correspondent: { ...NEW, isUncertain: true } });
+    assert.deepEqual(questions, [{ topic: 'address', doubt: 'rule' }]);
+    assert.ok(reasons.some(({ code }) => code === 'step.question.uncertain'));
+  });
+
   it('delays neither unprotected mail nor monitor mode', () => {
     assert.equal(need({ message: ORDINARY }), undefined);
     assert.equal(need({ rules: [SECURE, REST, { ...ASK, monitor: true }] }), 'optional');
