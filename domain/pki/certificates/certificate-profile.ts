@@ -1,5 +1,6 @@
 /**
  * The certificate profile for the users of a mail domain: validity, key type and the organisation in the subject.
+ * It offers no personal names, for which the S/MIME Baseline Requirements demand proof of identity.
  *
  * Stream `certificate-profile/<domain>`, with `*` as the default. A change does not affect certificates already issued.
  */

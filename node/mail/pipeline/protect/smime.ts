@@ -97,6 +97,7 @@ class MessageSigner {
       this.#ports.callMain('signingKeys', { address, method: 'smime', signAs, receivedAtMs });
     this.#signingKeys.set(identity, requested);
     const keys = await requested;
+    // Never RSA and ML-DSA together: OpenSSL 3.0 rejects such a message, and GnuPG 2.2 and NSS report an error for ML-DSA.
     const smime = (allSupportPostQuantum(listCapabilities(recipients)) && keys.postQuantum) || keys.smime;
     if (!smime) return null;
     const { keyId, certificate, chain, encryptionCertificate } = smime;
