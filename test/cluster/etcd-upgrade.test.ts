@@ -1,5 +1,5 @@
 /**
- * Replaces the etcd of two gateways and a witness, as docs/reference/etcd.md describes. A version that must be
+ * Replaces the etcd of two gateways and a witness, as docs/reference/cluster.md describes. A version that must be
  * refused is a script that only reports its number. SEALGATE_TEST_NEXT_ETCD names a real build of the next minor version.
  *
  * @story
