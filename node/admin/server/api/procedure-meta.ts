@@ -110,6 +110,7 @@ interface Declaration {
   /**
    * The call takes a key or an account out of use, so messages may leave unencrypted, but it is too urgent to wait for
    * approval. With content protection, the server records it and raises the alert. `weakeningHooks` (exposure.ts) adds hooks.
+   * Approval with an exception for emergencies would not help: the gateway cannot check a claim that a key is compromised.
    */
   readonly weakensSecurity?: true | object;
 }

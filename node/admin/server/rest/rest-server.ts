@@ -1,6 +1,6 @@
 /**
  * The REST API: `POST /api/v1/<topic>/<procedure>` with JSON and a token, backed by the admin UI's procedures
- * (docs/reference/api.md).
+ * (docs/reference/api.md). Reads use POST too, which keeps email addresses out of proxy logs.
  *
  * Procedure calls never use cookies, so another site cannot make a browser call them. The token is checked before the
  * body is read.

@@ -285,7 +285,10 @@ export class Authenticator {
     return { kind: 'wait', waitMs };
   }
 
-  /** The name is logged only with a correct password, because users mistype their password into that field. */
+  /**
+   * A failure is not an event, so that attackers cannot fill the event log.
+   * The name is logged only with a correct password, because users mistype their password into that field.
+   */
   #fail(kind: 'wrong' | 'wrong-second-step', address: string, operator?: string): AuthenticationFailure {
     this.counts.wrong += 1;
     this.#deps.log.warn({ address, operator }, 'sign-in failed');
