@@ -12,7 +12,7 @@ const KEYWORDS = [...SECURE_WORDS, 'securely', 'encrypted', 'versleuteld'];
 
 /** Every repetition is bounded, so matching takes linear time. */
 const FORMS = [
-  // `(secure)`, `<secure>`, `《secure》`
+  // `(secure)`, `<secure>`, `《secure》`, `(send secure)`. Any other word in the text, as in `(secure unit)`, rules it out.
   /[(<«‹〈《「『〔【](?<text>[\p{L} ,;/&+!.-]{1,60})(?:[)>»›〉》」』〕】:]|$)/gu,
   // `*secure*`, `** send secure **`, `#encrypt#`
   /([*#$%!+=~^|])(?<text>[\p{L} ,/&-]{1,60})(?=\1)/gu,
@@ -30,7 +30,10 @@ const FORMS = [
   /(?:^| [-–—|] ?)(?<text>[\p{L} ]{1,60})[.!]?$/gu,
 ];
 
-/** A keyword without delimiters, as the first or last word. `SECURE Act` and `SECURE 2.0` are laws. */
+/**
+ * A keyword without delimiters, as the first or last word: `SECURE Offer`, `Encrypt offer`, `Offer SECURE`. `Secure your account`
+ * is ordinary text, and `SECURE Act` and `SECURE 2.0` are laws.
+ */
 const BARE_WORD =
   /(?:^|[:\]] )(?:[Ee]ncrypt|ENCRYPT|SECURE(?! (?:Act|ACT|2\.0)\b)) | (?:ENCRYPT|SECURE)$|(?<!\bto|['’]s) encrypt$/;
 
