@@ -1,6 +1,7 @@
 /**
  * Generates the images in docs/reference/pdf-gallery.md: the messages in test/support/fixtures/gallery as PDFs from
- * both renderers, with their first pages side by side. Needs Debian's chromium and poppler-utils.
+ * both renderers, with their first pages side by side. Needs Debian's chromium, poppler-utils, fonts-noto-core,
+ * fonts-noto-cjk and fonts-noto-color-emoji.
  *
  *   node deploy/run.mjs test/manual/gallery/make-gallery.ts [name prefix]
  */
