@@ -7,7 +7,6 @@ import {
   NUMBER_DETECTORS,
   type NumberDetector,
 } from '#domain/policy/content/content-query.ts';
-import { THRESHOLD, WEIGHTS } from '#domain/policy/content/detector-score.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { validNumbers } from '#test/support/labelled-numbers.ts';
 
@@ -194,9 +193,12 @@ describe('a column or list', () => {
   });
 });
 
-it('the manual lists the weights and the threshold', () => {
+it('the spellings that the manual lists count without a label', () => {
   const page = readFileSync(MANUAL_PAGE, 'utf8');
-  const listed = [...page.matchAll(/^\| ([+−]\d+) \|/gm)].map((match) => Number(match[1]!.replace('−', '-')));
-  assert.deepEqual(listed, Object.values(WEIGHTS));
-  assert.ok(page.includes(`at least ${THRESHOLD} points`));
+  for (const detector of NUMBER_DETECTORS.filter((name) => name !== 'iban')) {
+    const row = page.split('\n').find((line) => line.startsWith(`| \`${detector}\` |`)) ?? '';
+    const [, ...spellings] = [...row.matchAll(/`([^`]+)`/g)].map((match) => match[1]!);
+    assert.ok(spellings.length > 0, detector);
+    for (const text of spellings) assert.deepEqual(countMatches(text), { [detector]: 1 }, text);
+  }
 });
