@@ -2,7 +2,15 @@
  * The connectors and mail flow rules that Exchange Online needs for a gateway, as cmdlet parameters.
  *
  * docs/reference/cloud-mail.md explains each rule. Cmdlet reference:
- * learn.microsoft.com/powershell/module/exchangepowershell.
+ * learn.microsoft.com/powershell/module/exchangepowershell (as of August 2026).
+ *
+ * Sources, under learn.microsoft.com:
+ * - exchange/mail-flow-best-practices/use-connectors-to-configure-mail-flow/integrate-office-365-with-an-email-add-on-service
+ *   (connectors and rules), and manage-mail-flow-using-third-party-cloud (rejecting mail that bypasses the gateway)
+ * - exchange/security-and-compliance/mail-flow-rules/mail-flow-rules (scope and propagation time)
+ * - exchange/mail-flow-best-practices/updated-requirements-smtp-relay (tenant attribution), and
+ *   message-size-limits-exchange-online
+ * - defender-office-365/mdo-integrate-security-service (round trips), and email-authentication-arc-configure
  */
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import type { PowerShellValue } from './powershell-value.ts';
@@ -92,6 +100,8 @@ export function buildConnectors(setup: ExchangeSetup): Connectors {
       TlsDomain: tlsName,
       CloudServicesMailEnabled: false,
     }),
+    // Identified by certificate, not by IP address: Microsoft treats addresses shared between tenants as a
+    // misconfiguration. This also attributes bounces, which have no sender.
     fromGateway: createObject('InboundConnector', objectName(setup, 'from gateway'), {
       ConnectorType: 'OnPremises',
       ...byCertificate,
