@@ -13,16 +13,9 @@ export interface BenchRow {
   readonly unit: string;
   /** The product's lowest and highest figure, for a comparison that the manual quotes as a range. */
   readonly productRange?: readonly [number, number];
+  /** A breakdown of other rows, to which their ID's targets do not apply. */
+  readonly isDetail?: boolean;
 }
-
-/** A line of one of the page's other tables. */
-export interface DetailRow {
-  readonly table: 'attachments' | 'processes' | 'settings' | 'sizing';
-  /** By column heading. */
-  readonly cells: Readonly<Record<string, string>>;
-}
-
-export type Result = BenchRow | DetailRow;
 
 export interface Round {
   readonly product: number;
@@ -72,6 +65,8 @@ export function figureRow(id: string, measure: string, unit: string, values: rea
     unit,
   };
 }
+
+export const asDetail = (row: BenchRow): BenchRow => ({ ...row, isDetail: true });
 
 export async function inRounds<T>(rounds: number, measure: (round: number) => Promise<T>): Promise<T[]> {
   const values: T[] = [];

@@ -1,7 +1,7 @@
 /** Every benchmark by name, in the order of a full run. */
-import type { Result } from './bench-row.ts';
+import type { BenchRow } from './bench-row.ts';
 
-export const BENCHMARKS: Record<string, () => Promise<{ bench(): Promise<Result[]> }>> = {
+export const BENCHMARKS: Record<string, () => Promise<{ bench(): Promise<BenchRow[]> }>> = {
   production: () => import('./production.ts'),
   'production-cost': () => import('./production-cost.ts'),
   'tls-relay': () => import('./tls-relay.ts'),

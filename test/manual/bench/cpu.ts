@@ -3,7 +3,7 @@
  * shared machine. Also the same by process and main thread, per message and per megabyte, and the limits that follow
  * for more cores.
  */
-import { alternate, digits, figureRow, inRounds, median, type Result, ratioRow } from './bench-row.ts';
+import { alternate, asDetail, type BenchRow, figureRow, inRounds, median, ratioRow } from './bench-row.ts';
 import { postfixPeer } from './peer-postfix.ts';
 import { type ProcessTime, timesDuring, treeTime } from './processor-time.ts';
 import { MB, TEXT_ONLY_BYTES } from './sample-messages.ts';
@@ -33,54 +33,36 @@ function eachTime(names: Iterable<string>, of: (name: string, part: keyof Proces
 const medianCosts = (rounds: readonly Costs[]): Costs =>
   eachTime(rounds[0]!.keys(), (name, part) => median(rounds.map((costs) => costs.get(name)![part])));
 
-/** What a thread can do in a second. A cost below the resolution of the measurement is no limit. */
-const formatLimit = (ms: number): string => (ms < 0.01 ? '–' : (1000 / ms).toFixed(0));
-
-function processRows(kind: Kind, perMessage: Costs, perMb: Costs): Result[] {
-  return MAIL_PROCESSES.map((name) => {
-    const message = perMessage.get(name)!;
-    const mb = perMb.get(name)!;
-    const cells = {
-      mail: kind.title,
-      process: `\`${name}\``,
-      'ms per message': digits(message.all),
-      'of which main thread': digits(message.main),
-      'limit, messages/s': formatLimit(message.main),
-      'ms per MB': digits(mb.all),
-      'of which in main thread': digits(mb.main),
-      'limit, MB/s': formatLimit(mb.main),
-    };
-    return { table: 'processes', cells };
-  });
+function processRows(kind: Kind, per: 'message' | 'MB', costs: Costs): BenchRow[] {
+  const row = (part: string, ms: number): BenchRow =>
+    asDetail(figureRow('P38', `${kind.title}: CPU time per ${per}, ${part}`, 'ms', [ms]));
+  return [
+    row('all processes', sumCosts(costs)),
+    ...MAIL_PROCESSES.flatMap((name) => [
+      row(`\`${name}\``, costs.get(name)!.all),
+      row(`main thread of \`${name}\``, costs.get(name)!.main),
+    ]),
+  ];
 }
 
-function limitRows(kind: Kind, unit: string, costs: Costs): Result[] {
+function limitRows(kind: Kind, per: 'message' | 'MB', costs: Costs): BenchRow[] {
+  const unit = per === 'MB' ? 'MB/s' : 'messages/s';
   const [busiest, { main }] = [...costs].reduce((a, b) => (b[1].main > a[1].main ? b : a));
-  const onCores = (cores: number): string =>
-    main > sumCosts(costs) / cores
-      ? `${formatLimit(main)} (\`${busiest}\`)`
-      : `${formatLimit(sumCosts(costs) / cores)} (cores)`;
-  const cells = {
-    mail: kind.title,
-    unit,
-    'measured: ms in all processes': digits(sumCosts(costs)),
-    'measured: ms in the busiest main thread': digits(main),
-    ...Object.fromEntries(CORES.map((cores) => [`calculated: ${cores} cores`, onCores(cores)])),
+  const onCores = (cores: number): BenchRow => {
+    const perCore = sumCosts(costs) / cores;
+    const cause = main > perCore ? `\`${busiest}\`` : 'the cores';
+    const measure = `${kind.title}: calculated ${unit} on ${cores} cores, limited by ${cause}`;
+    return asDetail(figureRow('P38', measure, unit, [1000 / Math.max(main, perCore)]));
   };
-  const row = figureRow(
-    'P38',
-    `calculated limit of the busiest main thread, from its cost per ${unit === 'MB/s' ? 'MB' : 'message'}: ${kind.title}`,
-    unit,
-    [1000 / main],
-  );
-  return [row, { table: 'sizing', cells }];
+  const measure = `calculated limit of the busiest main thread, from its cost per ${per}: ${kind.title}`;
+  return [figureRow('P38', measure, unit, [1000 / main]), ...CORES.map(onCores)];
 }
 
-export async function bench(): Promise<Result[]> {
+export async function bench(): Promise<BenchRow[]> {
   await using testbed = await startTrafficTestbed([...AGAINST_POSTFIX, 'smime-in', 'openpgp-in', 'pdf-out']);
   const { gateway, sink, kinds, loadOf } = testbed;
   await using postfix = await postfixPeer(sink.port);
-  const rows: Result[] = [];
+  const rows: BenchRow[] = [];
   for (const kind of kinds) {
     const small = loadOf(
       kind,
@@ -116,8 +98,8 @@ export async function bench(): Promise<Result[]> {
       rows.push(
         ratioRow('P26', `CPU time per message: ${kind.title}, against relaying by Postfix`, 'ms', pairs),
       );
-    rows.push(...processRows(kind, perMessage, perMb));
-    rows.push(...limitRows(kind, 'messages/s', perMessage), ...limitRows(kind, 'MB/s', perMb));
+    rows.push(...processRows(kind, 'message', perMessage), ...processRows(kind, 'MB', perMb));
+    rows.push(...limitRows(kind, 'message', perMessage), ...limitRows(kind, 'MB', perMb));
   }
   return rows;
 }

@@ -3,15 +3,7 @@
  * floor.
  */
 import assert from 'node:assert/strict';
-import {
-  alternate,
-  type BenchRow,
-  type DetailRow,
-  digits,
-  median,
-  type Result,
-  ratioRow,
-} from './bench-row.ts';
+import { alternate, asDetail, type BenchRow, figureRow, ratioRow } from './bench-row.ts';
 import { floorPeer } from './peer-floor.ts';
 import type { Peer } from './peer-haraka.ts';
 import { type PostfixPeer, postfixPeer } from './peer-postfix.ts';
@@ -97,31 +89,28 @@ async function createSides(
   return sides;
 }
 
-function buildDetailRows(
+function detailRows(
   { title, sizes }: Workload,
   kinds: readonly Kind[],
   rounds: readonly Round[],
-): DetailRow[] {
-  const formatMedian = (of: (round: Round) => number): string => digits(median(rounds.map(of)));
+): BenchRow[] {
   const meanMb = sizes.reduce((sum, size) => sum + size) / sizes.length / MB;
-  const formatSide = (side: string): string =>
-    `${formatMedian((round) => round[side]!.perSecond)}/s, ${formatMedian((round) => round[side]!.cpuMs)} ms`;
-  return kinds.map(({ name, filter, title: kind }) => {
-    const ratio = (side: string, figure: keyof Figures): string =>
-      formatMedian((round) => round[name]![figure] / round[side]![figure]);
-    const cells = {
-      size: title,
-      mail: kind,
-      Sealgate: formatSide(name),
-      'MB/s': formatMedian((round) => round[name]!.perSecond * meanMb),
-      Postfix: formatSide('postfix'),
-      filter: filter ? formatSide(`${name} filter`) : '–',
-      floor: formatSide(`${name} floor`),
-      'rate ÷ Postfix': ratio('postfix', 'perSecond'),
-      'rate ÷ filter': filter ? ratio(`${name} filter`, 'perSecond') : '–',
-      'CPU ÷ floor': ratio(`${name} floor`, 'cpuMs'),
+  return kinds.flatMap(({ name, filter, title: kind }) => {
+    const compare = (side: string, sideTitle: string): BenchRow[] => {
+      const pairs = (figure: keyof Figures) =>
+        rounds.map((round) => ({ product: round[name]![figure], anchor: round[side]![figure] }));
+      return [
+        ratioRow('P34', `${title}, ${kind}: rate, against ${sideTitle}`, 'messages/s', pairs('perSecond')),
+        ratioRow('P34', `${title}, ${kind}: CPU time, against ${sideTitle}`, 'ms', pairs('cpuMs')),
+      ];
     };
-    return { table: 'attachments', cells };
+    const volumes = rounds.map((round) => round[name]!.perSecond * meanMb);
+    return [
+      figureRow('P34', `${title}, ${kind}: volume`, 'MB/s', volumes),
+      ...compare('postfix', 'Postfix'),
+      ...(filter ? compare(`${name} filter`, 'the filter') : []),
+      ...compare(`${name} floor`, 'the floor'),
+    ].map(asDetail);
   });
 }
 
@@ -146,7 +135,7 @@ function targetRows(rounds: readonly Round[]): BenchRow[] {
     );
 }
 
-export async function bench(): Promise<Result[]> {
+export async function bench(): Promise<BenchRow[]> {
   await using base = await startTrafficTestbed();
   const filters = Object.fromEntries(
     base.kinds.flatMap(({ name, filter }) => (filter ? [[name, filter]] : [])),
@@ -159,14 +148,14 @@ export async function bench(): Promise<Result[]> {
     if (kind.filter) await testbed.check(kind, postfix.filterPorts[kind.name]);
   }
   for (const sizes of WARM_UP) await alternate(1, await createSides(testbed, sizes, { withFilters: false }));
-  const results: Result[] = [];
+  const results: BenchRow[] = [];
   for (const size of listedIn('BENCH_SIZES', Object.keys(WORKLOADS))) {
     const rounds = await alternate(
       ROUNDS,
       await createSides(testbed, WORKLOADS[size]!.sizes, { withFilters: true }),
     );
     if (size === '1mb') results.push(...targetRows(rounds));
-    results.push(...buildDetailRows(WORKLOADS[size]!, testbed.kinds, rounds));
+    results.push(...detailRows(WORKLOADS[size]!, testbed.kinds, rounds));
   }
   return results;
 }

@@ -2,7 +2,7 @@
  * The mixed latency benchmark: whether small messages wait for large ones. The mix is sent at half of the rate that the
  * gateway can sustain.
  */
-import { figureRow, inRounds, median, quantile, type Result } from './bench-row.ts';
+import { type BenchRow, figureRow, inRounds, median, quantile } from './bench-row.ts';
 import { mixSizes, SMALLEST_OF_MIX } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { sendLoad } from './timed-load.ts';
@@ -12,10 +12,10 @@ const KINDS = ['pass-out', 'smime-out'];
 const WARM_UP = mixSizes(scaled(100));
 const SIZES = mixSizes(scaled(300));
 
-export async function bench(): Promise<Result[]> {
+export async function bench(): Promise<BenchRow[]> {
   await using testbed = await startTrafficTestbed(KINDS);
   const { sink, kinds, loadOf } = testbed;
-  const rows: Result[] = [];
+  const rows: BenchRow[] = [];
   for (const kind of kinds) {
     await sendLoad(sink, loadOf(kind, WARM_UP));
     const load = loadOf(kind, SIZES);

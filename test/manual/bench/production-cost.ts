@@ -10,7 +10,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { TlsClient } from './bare-smtp.ts';
 import { benchGateway, importFile, latestMessage, PARTNER, protectedBy, SENDER } from './bench-gateway.ts';
-import { alternate, digits, median, type Result, ratioRow } from './bench-row.ts';
+import { alternate, asDetail, type BenchRow, figureRow, ratioRow } from './bench-row.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { type MeasuredSize, measuredSizes } from './measured-sizes.ts';
 import { letterEntity } from './ordinary-mail.ts';
@@ -98,24 +98,22 @@ async function measureCosts(testbed: Testbed, step: Step, size: MeasuredSize): P
   return new Map([...times].map(([name, { all, main }]) => [name, { all: all / count, main: main / count }]));
 }
 
-async function sizeRows(testbed: Testbed, size: MeasuredSize): Promise<Result[]> {
+async function sizeRows(testbed: Testbed, size: MeasuredSize): Promise<BenchRow[]> {
   const sides = Object.fromEntries(
     STEPS.map((step) => [step.title, () => measureCosts(testbed, step, size)]),
   );
   // Both gateways warm up with the same number of messages.
   for (const step of STEPS) await send(testbed, step, size.entity, size.count * (step.health ? 6 : 2));
   const rounds = await alternate(SHORT_ROUNDS, sides);
-  const details = STEPS.map(({ title }): Result => {
-    const cell = (of: (costs: Costs) => number): string =>
-      digits(median(rounds.map((round) => of(round[title]!))));
-    const byProcess = PROCESSES.map((name) => [`\`${name}\``, cell((costs) => costs.get(name)!.all)]);
-    const cells = {
-      size: size.title,
-      settings: title,
-      'all processes': cell(total),
-      ...Object.fromEntries(byProcess),
+  const details = STEPS.flatMap(({ title }) => {
+    const row = (part: string, of: (costs: Costs) => number): BenchRow => {
+      const times = rounds.map((round) => of(round[title]!));
+      return asDetail(figureRow('P41', `${size.title}, ${title}: CPU time, ${part}`, 'ms', times));
     };
-    return { table: 'settings', cells };
+    return [
+      row('all processes', total),
+      ...PROCESSES.map((name) => row(`\`${name}\``, (costs) => costs.get(name)!.all)),
+    ];
   });
   const pairs = rounds.map((round) => ({
     product: total(round[PRODUCTION.title]!),
@@ -146,7 +144,7 @@ async function startGateway(
   return gateway;
 }
 
-export async function bench(): Promise<Result[]> {
+export async function bench(): Promise<BenchRow[]> {
   await using cleanup = new AsyncDisposableStack();
   const ca = cleanup.use(mailAuthority());
   const sink = cleanup.use(await timedSink(createSecureContext(ca.server())));
@@ -160,7 +158,7 @@ export async function bench(): Promise<Result[]> {
   await send(testbed, PRODUCTION, letterEntity(20 * KB, HEALTH_DATA), 1);
   await assertLatest(withHealth, HEALTH_RULE);
 
-  const rows: Result[] = [];
+  const rows: BenchRow[] = [];
   for (const size of measuredSizes()) rows.push(...(await sizeRows(testbed, size)));
   console.error(`STARTTLS to the gateway: ${testbed.tls.summary()}`);
   return rows;

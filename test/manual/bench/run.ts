@@ -3,22 +3,20 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { buildProgram } from '#test/support/build-program.ts';
-import type { Result } from './bench-row.ts';
+import type { BenchRow } from './bench-row.ts';
 import { BENCHMARKS } from './benchmarks.ts';
-import { formatTables } from './report.ts';
-import { writePage } from './write-page.ts';
+import { formatTable } from './report.ts';
+import { writeResults } from './write-results.ts';
 
-async function measure(name: string): Promise<Result[] | null> {
+async function measure(name: string): Promise<BenchRow[] | null> {
   const started = performance.now();
   const child = fork(new URL('./child-benchmark.ts', import.meta.url), [name], { serialization: 'advanced' });
-  let results: Result[] | null = null;
-  child.once('message', (sent: Result[]) => (results = sent));
+  let results: BenchRow[] | null = null;
+  child.once('message', (sent: BenchRow[]) => (results = sent));
   const [code] = await once(child, 'close');
   const seconds = Math.round((performance.now() - started) / 1000);
   if (code === 0 && results !== null) {
-    console.log(
-      `${Object.values(formatTables(results)).filter(Boolean).join('\n\n')}\n${name}: ${seconds} s\n`,
-    );
+    console.log(`${formatTable(results)}\n${name}: ${seconds} s\n`);
     return results;
   }
   console.error(`${name}: FAILED after ${seconds} s\n`);
@@ -42,15 +40,15 @@ if (unknown !== undefined) {
 if (!buildProgram()) process.exit(1); // Measure the built program, as it is installed.
 if (values.against !== undefined) {
   const { benchAgainst } = await import('./against.ts');
-  console.log(formatTables(await benchAgainst(values.against, asked.includes('production-cost'))).targets);
+  console.log(formatTable(await benchAgainst(values.against, asked.includes('production-cost'))));
   process.exit(0);
 }
 if (values.write) {
-  const refusal = await writePage({ root: '.', all: ALL, asked, measure, env: process.env });
+  const refusal = await writeResults({ root: '.', all: ALL, asked, measure, env: process.env });
   console.error(
     refusal === null
-      ? 'The page is written. Run `npm run generate` to update the manual.'
-      : `The page is not written: ${refusal}`,
+      ? 'The results are written. Run `npm run generate` to update the manual.'
+      : `Not all results are written: ${refusal}`,
   );
   process.exit(refusal === null ? 0 : 1);
 }

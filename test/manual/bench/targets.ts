@@ -167,6 +167,7 @@ const TARGETS: readonly Target[] = [
 ];
 
 export function findTarget(row: BenchRow): Target {
+  if (row.isDetail) return atMost(row.id, '', null, null);
   if (row.measure.includes('against commit'))
     return (row.unit === 'ms' ? atMost : atLeast)(row.id, '', 1, null); // No loss.
   const found = TARGETS.find((t) => t.id === row.id && row.measure.includes(t.measure));
@@ -174,8 +175,8 @@ export function findTarget(row: BenchRow): Target {
   return found;
 }
 
-export function getLevelReached(row: BenchRow, { better, must, aim }: Target): 'aim' | 'must' | 'no' | '–' {
-  if (must === null && aim === null) return '–';
+export function getLevelReached(row: BenchRow, { better, must, aim }: Target): 'aim' | 'must' | 'no' | '' {
+  if (must === null && aim === null) return '';
   const meetsLimit = (limit: number | null): boolean =>
     limit !== null && (better === 'more' ? row.ratio >= limit : row.ratio <= limit);
   if (meetsLimit(aim)) return 'aim';

@@ -15,7 +15,7 @@ const STANDARD =
 /** Paper sizes, heading levels, a JavaScript engine, a storage service and Unicode rules, all of which look like feature IDs. */
 const ID_LOOKALIKES = /\bA[45]\b|\bH[1-6]\b|\bV8\b|\bS3\b|\bUAX #9 L\d\b.*?\bL\d\b/g;
 const FILES_THAT_DEFINE_IDS =
-  /^(?:docs\/development\/(?:features\.tsv|benchmarks\.md)|test\/manual\/bench\/.*)$/;
+  /^(?:docs\/development\/(?:features\.tsv|benchmarks\.(?:md|tsv))|test\/manual\/bench\/.*)$/;
 
 interface Repository {
   /** The files to read, with their text. */

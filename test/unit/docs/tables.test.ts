@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
+import { BENCHMARKS } from '#test/manual/bench/benchmarks.ts';
 import { ciFiles, testFiles } from '#test/support/runner/suites.ts';
+import { parseResults, RESULTS_FILE } from '../../../deploy/generate/benchmark-results.ts';
 
 function readRows(file: string, columns: number): string[][] {
   const rows = readFileSync(file, 'utf8')
@@ -60,6 +62,22 @@ describe('docs/development/benchmarks.md', () => {
     for (const file of readdirSync('test/manual/bench'))
       for (const [id] of readFileSync(`test/manual/bench/${file}`, 'utf8').matchAll(/\b[PR]\d+\b/g))
         assert.ok(ids.has(id), `${file}: ${id}`);
+  });
+});
+
+describe('docs/development/benchmarks.tsv', () => {
+  const results = parseResults(readFileSync(RESULTS_FILE, 'utf8'));
+
+  it('gives the benchmark, commit and date of every row', () => {
+    for (const { benchmark, measure, commit, date } of results) {
+      assert.ok(benchmark in BENCHMARKS, benchmark);
+      assert.match(`${commit} ${date}`, /^[0-9a-f]{9,} \d{4}-\d\d-\d\d$/, measure);
+    }
+  });
+
+  it('has every value within its range', () => {
+    for (const { measure, value, min, max } of results)
+      assert.ok(Number(min || value) <= Number(value) && Number(value) <= Number(max || value), measure);
   });
 });
 
