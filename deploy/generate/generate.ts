@@ -16,7 +16,14 @@ const GENERATORS: Readonly<Record<string, () => Promise<Output>>> = {
   'node/admin/server/answer-schemas.json': async () =>
     (await import('./answer-schemas.ts')).generateResponseSchemas(),
   'admin-ui/src/api/input-bounds.ts': async () => (await import('./input-bounds.ts')).generateInputBounds(),
-  'docs/reference/role-matrix.md': async () => (await import('./role-matrix.ts')).generateRoleMatrix(),
+  'test/support/fixtures/role-matrix.tsv': async () =>
+    (await import('./role-matrix.ts')).generateRoleMatrix(),
+  'docs/reference/alerts.md': async () =>
+    (await import('./alert-reference.ts')).generateAlertReference('docs/reference/alerts.md'),
+  'docs/reference/metrics.md': async () =>
+    (await import('./metric-reference.ts')).generateMetricReference('docs/reference/metrics.md'),
+  'docs/reference/configuration.md': async () =>
+    (await import('./setting-reference.ts')).generateSettingReference('docs/reference/configuration.md'),
   'admin-ui/src/pages/system/settings/declared-settings.ts': async () =>
     (await import('./setting-forms.ts')).generateSettingForms(),
   'docs/reference/setting-matrix.md': async () =>

@@ -11,11 +11,9 @@ import {
   isExemptFromApproval,
   isShareable,
 } from '#node/platform/config/declared-settings.ts';
+import { formatTable } from './markdown-table.ts';
 
 const code = (text: string): string => `\`${text}\``;
-
-const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
-  [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 
 function fileSettingRow(name: string): string[] {
   const optionalSharing = isShareable(name) ? 'may differ' : 'no';
@@ -65,15 +63,15 @@ settings that [content protection](../operations/roles.md#content-protection) co
 [Configuration](configuration.md) describes them. A cluster can [share](../operations/shared-settings.md) a setting, and then warns if it
 differs between gateways, unless it *may differ*.
 
-${table(['Setting', 'Changed by', 'Shared', 'Guarded'], editable.map(fileSettingRow))}
+${formatTable(['Setting', 'Changed by', 'Shared', 'Guarded'], editable.map(fileSettingRow))}
 
 All others can be changed only by editing the file: ${hostOnly.map(code).join(', ')}.
 
 ## Settings in the event log
 
-These apply to all gateways, without a restart. The [role matrix](role-matrix.md) has the procedures for all other changes.
+These apply to all gateways, without a restart.
 
-${table(
+${formatTable(
   ['Procedure', 'Section in `sealgate apply`', 'Default', 'Changed by', 'Guarded'],
   LOG_SETTINGS.flatMap(logSettingRows),
 )}

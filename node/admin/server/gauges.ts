@@ -1,32 +1,33 @@
-/** The Prometheus gauges that show the gateway's status. No label contains an address, subject or user name. */
+/** The Prometheus gauges that show the gateway's status. */
 
 import { Gauge, type Registry } from 'prom-client';
 import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
+import { METRICS, type MetricName } from '#node/admin/features/monitoring/metrics/metric-catalogue.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 
-type CreateGauge = <L extends string>(name: string, help: string, labelNames?: L[]) => Gauge<L>;
+type CreateGauge = <Name extends MetricName>(name: Name) => Gauge<(typeof METRICS)[Name]['labels'][number]>;
 
 export function createGatewayGauges(
   registry: Registry,
 ): (status: GatewayStatus | null, signIn: SignIn) => void {
-  const gauge: CreateGauge = (name, help, labelNames = []) =>
-    new Gauge({ name: `sealgate_${name}`, help, labelNames, registers: [registry] });
-  const ready = gauge('ready', 'Whether the gateway accepts and processes mail');
-  const up = gauge('process_up', 'Whether a gateway process responds', ['process']);
-  const head = gauge('log_position', 'Position of the newest event in the event log');
-  const writable = gauge('log_writable', 'Whether changes can be recorded');
-  const notice = gauge('log_notice', 'Whether the event log has a notice for operators');
-  const spool = gauge('spool_mails', 'Messages accepted and not yet processed', ['state']);
-  const pendingEvents = gauge('outbox_facts', 'Events waiting for the event log to become writable');
-  const free = gauge('spool_free_bytes', 'Free space of the spool');
-  const queue = gauge('queue_mails', 'Messages queued for the next hop', ['state']);
-  const copies = gauge('spool_copies', 'Second copies of accepted messages in the cluster', ['state']);
-  const age = gauge('queue_oldest_seconds', 'Age of the oldest message in the queue');
-  const signIns = gauge('sign_ins', 'Sign-ins to the admin UI since the process started', ['outcome']);
-  const openSessions = gauge('sessions', 'Open sessions of operators');
+  const gauge: CreateGauge = (name) =>
+    new Gauge({ name, help: METRICS[name].help, labelNames: METRICS[name].labels, registers: [registry] });
+  const ready = gauge('sealgate_ready');
+  const up = gauge('sealgate_process_up');
+  const head = gauge('sealgate_log_position');
+  const writable = gauge('sealgate_log_writable');
+  const notice = gauge('sealgate_log_notice');
+  const spool = gauge('sealgate_spool_mails');
+  const pendingEvents = gauge('sealgate_outbox_facts');
+  const free = gauge('sealgate_spool_free_bytes');
+  const queue = gauge('sealgate_queue_mails');
+  const copies = gauge('sealgate_spool_copies');
+  const age = gauge('sealgate_queue_oldest_seconds');
+  const signIns = gauge('sealgate_sign_ins');
+  const openSessions = gauge('sealgate_sessions');
   const recordCluster = createClusterGauges(gauge);
   const recordWebmail = createWebmailGauges(gauge);
   const recordAlerts = createAlertGauges(gauge);
@@ -62,19 +63,9 @@ export function createGatewayGauges(
 
 /** Gauges for active alerts, expiry times and the latest backup. */
 function createAlertGauges(gauge: CreateGauge): (status: GatewayStatus | null) => void {
-  const alertGauge = gauge('alarms', 'Alerts that are currently active, including new ones', [
-    'code',
-    'severity',
-  ]);
-  const expiries = gauge(
-    'expiry_timestamp_seconds',
-    'When the first certificate, key or CRL of each kind expires',
-    ['kind'],
-  );
-  const backup = gauge(
-    'backup_last_success_timestamp_seconds',
-    'When the newest verified backup started; 0 if there is none',
-  );
+  const alertGauge = gauge('sealgate_alarms');
+  const expiries = gauge('sealgate_expiry_timestamp_seconds');
+  const backup = gauge('sealgate_backup_last_success_timestamp_seconds');
   return (status) => {
     for (const metric of [alertGauge, expiries]) metric.reset();
     if (status === null) return;
@@ -87,11 +78,11 @@ function createAlertGauges(gauge: CreateGauge): (status: GatewayStatus | null) =
 
 /** Populated only while the gateway knows a webmail server. */
 function createWebmailGauges(gauge: CreateGauge): (webmail: GatewayStatus['webmail']) => void {
-  const up = gauge('webmail_server_up', 'Whether a webmail server responds and accepts mail', ['server']);
-  const free = gauge('webmail_free_bytes', 'Free space of a webmail server', ['server']);
-  const items = gauge('webmail_items', 'Messages, drafts and replies on a webmail server', ['server']);
-  const waiting = gauge('webmail_mails_waiting', 'Messages that no webmail server has accepted yet');
-  const refused = gauge('webmail_answers_refused', 'Messages from external users that could not be accepted');
+  const up = gauge('sealgate_webmail_server_up');
+  const free = gauge('sealgate_webmail_free_bytes');
+  const items = gauge('sealgate_webmail_items');
+  const waiting = gauge('sealgate_webmail_mails_waiting');
+  const refused = gauge('sealgate_webmail_answers_refused');
   return (webmail) => {
     for (const metric of [up, free, items]) metric.reset();
     waiting.set(webmail?.mails ?? 0);
@@ -107,21 +98,12 @@ function createWebmailGauges(gauge: CreateGauge): (webmail: GatewayStatus['webma
 
 /** Populated only while this gateway is a cluster member. */
 function createClusterGauges(gauge: CreateGauge): (cluster: ClusterSummary | null) => void {
-  const condition = gauge('cluster_condition', 'Cluster condition: 1 for the current one', ['condition']);
-  const generation = gauge('cluster_generation', 'Generation of the cluster');
-  const up = gauge('cluster_member_up', 'Whether a cluster member is up', ['member', 'role']);
-  const behind = gauge('cluster_member_behind_events', 'Events that a member reports it is behind', [
-    'member',
-  ]);
-  const offline = gauge(
-    'cluster_offline_changes',
-    'Changes made without a majority that only this gateway has',
-  );
-  const clock = gauge(
-    'cluster_member_clock_offset_seconds',
-    "How far a member's clock is ahead of this gateway's",
-    ['member'],
-  );
+  const condition = gauge('sealgate_cluster_condition');
+  const generation = gauge('sealgate_cluster_generation');
+  const up = gauge('sealgate_cluster_member_up');
+  const behind = gauge('sealgate_cluster_member_behind_events');
+  const offline = gauge('sealgate_cluster_offline_changes');
+  const clock = gauge('sealgate_cluster_member_clock_offset_seconds');
   return (cluster) => {
     for (const metric of [condition, generation, up, behind, clock, offline]) metric.reset();
     if (cluster === null) return;

@@ -3,11 +3,8 @@ import { z } from 'zod';
 import { filePath } from './setting-schemas.ts';
 
 export const hsmSettings = z.strictObject({
-  /** The vendor's PKCS#11 module, a shared library. */
   module: filePath,
-  /** Label or serial number. */
   token: z.string().min(1).max(64),
-  /** A systemd credential, or a file that only the gateway can read. If absent, the PIN must be entered after each start. */
   pin: z
     .strictObject({
       credential: z
@@ -20,8 +17,6 @@ export const hsmSettings = z.strictObject({
       error: 'needs one of credential and file',
     })
     .optional(),
-  /** The number of concurrent operations. Small tokens serialise them regardless. */
   sessions: z.number().int().min(1).max(64).default(8),
-  /** After this long an operation fails, and its message is retried. */
   timeoutMs: z.number().int().min(100).max(120_000).default(10_000),
 });

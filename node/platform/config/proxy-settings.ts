@@ -21,16 +21,12 @@ export const proxySettings = z
         isProxyUrl,
         'an address such as http://proxy.example.org:3128; credentials go in user and passwordFile',
       ),
-    /** For Basic authentication (RFC 7617). */
     user: z
       .string()
       .regex(/^[^:]+$/, 'a user name without a colon')
       .optional(),
-    /** A gateway of a cluster can do without it if another has the file. */
     passwordFile: filePath.optional(),
-    /** A resolver (RFC 8484), reached through the proxy, for names that this machine cannot resolve. */
     dnsOverHttps: z.url({ protocol: /^https$/, error: 'an address that begins with https://' }).optional(),
-    /** Reached directly: domains with their subdomains, addresses and ranges. */
     except: z
       .preprocess(
         splitRangeList,

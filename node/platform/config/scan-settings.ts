@@ -22,17 +22,11 @@ const DEFAULT_PORTS: Readonly<Record<string, Readonly<Record<string, number>>>> 
 
 const scannerFields = z.strictObject({
   type: z.enum(['clamd', 'icap', 'rspamd']),
-  /** `host:port` for clamd, otherwise a URL. Without it, clamd is reached on its Unix socket. */
   server: z.string().max(500).optional(),
-  /** clamd's Unix socket, if it is not Debian's. */
   socket: filePath.optional(),
-  /** For rspamd's controller. */
   passwordFile: filePath.optional(),
-  /** rspamd's symbols or groups that report a virus, besides those that are recognised anyway. */
   virusSymbols: z.array(z.string().min(1).max(200)).min(1).max(100).optional(),
-  /** A larger message is not sent to this scanner. */
   sizeBytesMax: positive.optional(),
-  /** The idle timeout. */
   timeoutMs: positive.max(600_000).default(30_000),
 });
 

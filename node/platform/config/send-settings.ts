@@ -21,12 +21,7 @@ const CONSUMER_DOMAINS = `
 
 /** Outbound TLS settings. */
 const sendTlsSettings = {
-  /** Honour other domains' MTA-STS policies (RFC 8461). */
   mtaSts: editable(z.boolean().default(true), { role: 'network' }),
-  /**
-   * The `host` or `host:port` of a trusted, DNSSEC-validating resolver, or `none` to disable DANE (RFC 7672). Defaults
-   * to `fetch.resolver`.
-   */
   resolver: editable(
     z
       .string()
@@ -34,24 +29,19 @@ const sendTlsSettings = {
       .optional(),
     { role: 'network' },
   ),
-  /** The rules' `tls` method is never chosen for these recipients, which are written like the `domain` of a route. */
   tlsExcludedDomains: editable(z.array(z.string().min(1)).default(CONSUMER_DOMAINS), {
     role: 'network',
     form: { name: 'tlsMethod', syntax: 'domain' },
   }),
-  /** How long a message that is bound to the `tls` method waits for an unreachable server before it takes the next method. */
   tlsFallbackAfterMs: editable(positive.default(HOUR_MS), {
     role: 'network',
     isApprovalExempt: true,
     form: { name: 'tlsMethod', unit: 'minutes', max: 7200 },
   }),
-  /** Send the next method's email even to a server that fails the domain's DANE or MTA-STS policy. */
   tlsFallbackIgnoresPolicy: editable(z.boolean().default(false), { role: 'network' }),
-  /** Send TLS reports to other domains (RFC 8460). Off if absent. */
   tlsReports: editable(
     z
       .strictObject({
-        /** The contact address, which is also the reports' sender. */
         contact: z.email(),
         organisation: z.string().min(1).max(200).optional(),
       })
@@ -64,9 +54,7 @@ const sendTlsSettings = {
 const delays = z.array(positive).min(1);
 
 const limits = {
-  /** Maximum concurrent connections. Defaults to `perDestinationMax`. */
   connectionsMax: positive.optional(),
-  /** Messages are spaced evenly. Unlimited if absent. */
   mailsPerMinute: positive.optional(),
 };
 
@@ -86,17 +74,11 @@ const routeOAuth = z.discriminatedUnion('provider', [
 export type RouteOAuth = z.infer<typeof routeOAuth>;
 
 export const routeSettings = z.strictObject({
-  /** Matches the recipient: a domain, `.example.org` for its subdomains, an address, a pattern with `*`, or `*` for all others. */
   domain: z.string().default(''),
-  /** Instead of `domain`: the name by which a rule chooses this route. */
   name: routeNameSchema.optional(),
-  /** With `name`: only this organisation's own rule set may choose the route. */
   organisation: z.string().min(1).optional(),
-  /** A host name or address, `mx:example.net` for that domain's MX hosts, or `mx:*` for those of the recipient's domain. */
   host: z.string().min(1),
-  /** Fallback hosts in the same form, tried in order if `host` is unreachable or defers the message. */
   otherHosts: z.array(z.string().min(1)).optional(),
-  /** Use all hosts in rotation, to share the load. */
   spread: z.boolean().optional(),
   port: port.default(25),
   tls: z.enum(['none', 'opportunistic', 'mandatory', 'verified']).default('opportunistic'),
@@ -106,9 +88,7 @@ export const routeSettings = z.strictObject({
    */
   tlsMethod: z.boolean().optional(),
   user: z.string().optional(),
-  /** Authenticate as `user` with an access token. The application's secret or key takes the place of the password. */
   oauth: routeOAuth.optional(),
-  /** The path of a file that contains the password. */
   passwordFile: filePath.optional(),
   ...limits,
   retryAfterMs: delays.optional(),
@@ -153,18 +133,14 @@ const credentials = routeSettings
 
 /** Mail servers that many domains share, such as those of a large provider. */
 const provider = z.strictObject({
-  /** MX host names, with `*` as a wildcard. */
   mx: z.array(z.string().min(1)).min(1),
   ...limits,
 });
 
 export const sendSettings = z
   .strictObject({
-    /** The first matching route overrides DNS. */
     routes: editable(z.array(route).default([]), { role: 'network', form: { name: 'routes' } }),
-    /** This machine's passwords for shared routes. */
     credentials: z.array(credentials).optional(),
-    /** Limits shared by all domains that these servers handle. */
     providers: editable(z.array(provider).default([]), { role: 'network', form: { name: 'providers' } }),
     perDestinationMax: editable(positive.default(20), {
       role: 'network',
@@ -186,16 +162,11 @@ export const sendSettings = z
       isApprovalExempt: true,
       form: { name: 'delivery', unit: 'hours', min: 0.25, max: 720 },
     }),
-    /** A PEM file of CAs for routes with `tls: verified`, in addition to the built-in ones. */
     tlsCaFile: filePath.optional(),
     ...sendTlsSettings,
-    /** The source address of outgoing IPv4 connections. By default the system chooses. */
     bindAddress: editable(z.ipv4().optional(), { role: 'network', sharing: 'never' }),
-    /** The same for IPv6. */
     bindAddress6: editable(z.ipv6().optional(), { role: 'network', sharing: 'never' }),
-    /** The address families to connect with. */
     ipVersions: editable(z.enum(['all', 'ipv4', 'ipv6']).default('all'), { role: 'network' }),
-    /** Per address. */
     connectTimeoutMs: editable(positive.default(30_000), {
       role: 'network',
       isApprovalExempt: true,

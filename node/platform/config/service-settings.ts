@@ -34,12 +34,10 @@ export function isVirtualAddress(text: string): boolean {
 }
 
 export const serviceSettings = z.strictObject({
-  /** The DNS name that mail servers and browsers use for all gateways. */
   name: editable(
     z.string().toLowerCase().max(253).regex(DNS_NAME, 'a DNS name such as mail.example.org').optional(),
     { role: 'network' },
   ),
-  /** Held by one gateway at a time. Empty if a load balancer or DNS distributes the connections. */
   addresses: editable(
     z
       .preprocess(
@@ -51,7 +49,6 @@ export const serviceSettings = z.strictObject({
       .default([]),
     { role: 'network' },
   ),
-  /** By default, each address goes on the interface that is in its subnet. */
   interface: editable(
     z
       .string()
@@ -59,9 +56,7 @@ export const serviceSettings = z.strictObject({
       .optional(),
     { role: 'network', sharing: 'individual' },
   ),
-  /** The VRRP router ID, the same on all gateways. By default it is derived from the first address. */
   routerId: editable(z.number().int().min(1).max(255).optional(), { role: 'network' }),
-  /** Among gateways that could take over the addresses, the one with the highest priority does. */
   priority: editable(z.number().int().min(1).max(200).default(100), {
     role: 'network',
     sharing: 'individual',

@@ -1,66 +1,59 @@
-/** docs/reference/configuration.md is written by hand, and must agree with the schema of `sealgate.yaml`. */
+/** The descriptions of the keys of `sealgate.yaml`, from which docs/reference/configuration.md is generated. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
-import { z } from 'zod';
-import { parseQuantity } from '#domain/kernel/text/quantity.ts';
 import { ENTRY_NAMES } from '#node/platform/config/declared-settings.ts';
-import { settingsSchema } from '#node/platform/config/settings.ts';
+import { describeSettings, isKeyWithin } from '#node/platform/config/setting-descriptions.ts';
+import { adminTexts } from '#test/support/admin-texts.ts';
 
-const reference = readFileSync('docs/reference/configuration.md', 'utf8');
+const settings = describeSettings();
+const find = (name: string) => settings.find(({ key }) => key === name);
 
-/** A row can describe several keys, and then lists their defaults in the same order. */
-const documented = [...reference.matchAll(/^\| Key \| Default .*\n.*\n((?:\|.*\n)+)/gm)]
-  .flatMap(([, rows = '']) => rows.trimEnd().split('\n'))
-  .flatMap((row) => {
-    const [, keyCell = '', defaultCell = ''] = row.replaceAll('`', '').split(/ ?\| /);
-    const keys = keyCell.replaceAll('[]', '').split(', ');
-    const [defaults = ''] = defaultCell.split(';');
-    return keys.map((key, index) => ({
+it('describes every setting, and only those that exist', () => {
+  assert.deepEqual(
+    ENTRY_NAMES.filter((name) => !find(name)),
+    [],
+  );
+  assert.deepEqual(
+    Object.keys(adminTexts('en').settingDescription).sort(),
+    settings.map(({ key }) => key.replaceAll('[]', '').replaceAll('.', '_')).sort(),
+  );
+});
+
+it('gives each default as it would be written in the file', () => {
+  const defaults = {
+    'receive.sizeBytesMax': '100MB',
+    'send.retryAfterMs': '[1m, 5m, 15m, 1h]',
+    'send.mtaSts': 'true',
+    'send.routes[].port': '25',
+    'send.routes[].host': 'required',
+    'portal.attachmentsBytesMax': '25MB',
+    'cluster.takeoverAfterMs': 'never',
+    'receive.listeners': '',
+    'fetch.proxy': '',
+  };
+  assert.deepEqual(
+    Object.fromEntries(Object.keys(defaults).map((key) => [key, find(key)?.default])),
+    defaults,
+  );
+});
+
+it('adds the bounds of the schema', () => {
+  assert.match(find('protect.tracesKeptDays')!.description, /The range is 1d to 400d\.$/);
+  assert.match(find('protect.lookupWaitMs')!.description, /The maximum is 1d\.$/);
+  assert.doesNotMatch(find('web.port')!.description, /maximum/);
+});
+
+it('selects a section with its lists, but not a key that only begins alike', () => {
+  assert.equal(isKeyWithin('send.routes[].host', 'send.routes'), true);
+  assert.equal(isKeyWithin('send.routes[].host', 'send.routes.host'), true);
+  assert.equal(isKeyWithin('webmail.port', 'web'), false);
+});
+
+it('names the same keys and values in every language', () => {
+  const codeSpans = (language: string) =>
+    Object.entries<string>(adminTexts(language).settingDescription).map(([key, text]) => [
       key,
-      text: keys.length === 1 ? defaults : (defaults.split(', ')[index] ?? defaults),
-    }));
-  });
-
-function findSchema(
-  schema: z.core.$ZodType | undefined,
-  path: readonly string[],
-): z.core.$ZodType | undefined {
-  const [key, ...rest] = path;
-  if (schema === undefined || key === undefined) return schema;
-  const { def } = (schema as z.core.$ZodTypes)._zod;
-  if ('innerType' in def) return findSchema(def.innerType, path);
-  if (def.type === 'array') return findSchema(def.element, path);
-  return def.type === 'object' ? findSchema(def.shape[key], rest) : undefined;
-}
-
-it('describes every setting', () => {
-  const isDescribed = (name: string): boolean =>
-    documented.some(({ key }) => `${key}.`.startsWith(`${name}.`));
-  assert.deepEqual(
-    ENTRY_NAMES.filter((name) => !isDescribed(name)),
-    ['hsm'], // Its section links to the guide that describes it.
-  );
-});
-
-it('describes only settings that exist', () => {
-  assert.deepEqual(
-    documented.filter(({ key }) => !findSchema(settingsSchema, key.split('.'))),
-    [],
-  );
-});
-
-it('states the same default as the schema for every scalar setting', () => {
-  const checked = documented.flatMap(({ key, text }) => {
-    const path = key.split('.');
-    const schema = findSchema(settingsSchema, path);
-    const value = schema && z.safeParse(schema, undefined).data;
-    if (value === undefined || value === '' || typeof value === 'object') return [];
-    return { key, actual: String(value), written: String(parseQuantity(path.at(-1) ?? '', text) ?? text) };
-  });
-  assert.ok(checked.length > 50);
-  assert.deepEqual(
-    checked.filter(({ actual, written }) => actual !== written),
-    [],
-  );
+      [...new Set(text.match(/`[^`]+`/g))].sort(),
+    ]);
+  for (const language of ['de', 'nl']) assert.deepEqual(codeSpans(language), codeSpans('en'), language);
 });

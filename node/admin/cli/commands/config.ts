@@ -5,6 +5,7 @@
 
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
+import type { SettingDescription } from '#node/platform/config/setting-descriptions.ts';
 import {
   type Commands,
   command,
@@ -57,6 +58,18 @@ export const commands: Commands = {
         `# ${state.file}`,
         state.entries.map((entry) => formatEntry(entry, state)),
       );
+    },
+  }),
+
+  'config describe': command({
+    summary: 'Explain a setting or a section of sealgate.yaml, with the defaults',
+    details: 'Without NAME, it explains every setting. Needs no running gateway.',
+    args: { name: optionalArg('NAME') },
+    async run({ print }, { name }) {
+      const { describeSettings, isKeyWithin } = await import('#node/platform/config/setting-descriptions.ts');
+      const settings = describeSettings().filter(({ key }) => name === undefined || isKeyWithin(key, name));
+      if (settings.length === 0) throw new UsageError(`${name}: there is no such setting`);
+      print(settings, settings.map(formatDescription));
     },
   }),
 
@@ -132,6 +145,11 @@ export const commands: Commands = {
     },
   }),
 };
+
+function formatDescription({ key, default: value, description }: SettingDescription): Lines {
+  const note = value === 'required' ? value : `default: ${value}`;
+  return [value === '' ? key : `${key} (${note})`, `  ${description}`];
+}
 
 type SettingsState = Output<'settings.state'>;
 

@@ -1,5 +1,5 @@
 /**
- * Who may call what, derived from the declarations of a router's procedures. docs/reference/role-matrix.md shows the result.
+ * Who may call what, derived from the declarations of a router's procedures. test/support/fixtures/role-matrix.tsv shows the result.
  *
  * Apart from the administrator, who may do everything, no two built-in roles change the same thing; the auditor reads everything and
  * changes nothing. No permission covers changes to operators, roles or tokens, since that would amount to being an administrator.

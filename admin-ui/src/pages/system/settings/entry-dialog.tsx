@@ -13,7 +13,8 @@ import { timeZoneOptions } from '#ui/components/time-zone.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import { useSettingsComparison } from './cluster-settings.tsx';
-import { settingDescription, settingLabel } from './setting-texts.ts';
+import { SettingDescription } from './setting-description.tsx';
+import { settingLabel } from './setting-texts.ts';
 import { getDimension, withUnits } from './setting-value.ts';
 import { SettingsDifference } from './settings-difference.tsx';
 import { useScopeName } from './use-scope-name.ts';
@@ -82,12 +83,12 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
       size="lg"
       needsReason={false}
       title={settingLabel(t, entry.name)}
-      explanation={`${settingDescription(t, entry.name)} (${entry.name})`}
       action={t(entry.isLive ? 'settings.applyLive' : 'settings.apply')}
       blocked={!difference?.length}
       onClose={onClose}
       onConfirm={save}
     >
+      <SettingDescription name={entry.name} />
       {hasScopes && (
         <SelectField
           label={t('settings.appliesTo')}

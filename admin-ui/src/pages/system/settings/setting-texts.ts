@@ -38,7 +38,16 @@ const settingText = (t: TFunction, kind: string, name: string): string =>
 
 export const settingLabel = (t: TFunction, name: string): string => settingText(t, 'label', name) || name;
 
-export const settingDescription = (t: TFunction, name: string): string => settingText(t, 'does', name);
+export const settingDescription = (t: TFunction, name: string): string =>
+  t(`settingDescription.${name.replaceAll('.', '_')}`, { defaultValue: '' });
+
+/** The descriptions of the keys within a section, or within the items of a list. */
+export function fieldDescriptions(t: TFunction, name: string): { field: string; text: string }[] {
+  const prefix = `${name.replaceAll('.', '_')}_`;
+  return Object.entries(t('settingDescription', { returnObjects: true }))
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, text]) => ({ field: key.slice(prefix.length), text: String(text) }));
+}
 
 export const settingKeywords = (t: TFunction, name: string): string =>
   [name, settingText(t, 'synonyms', name), settingDescription(t, name)].join(' ');

@@ -18,14 +18,9 @@ import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { ClusterSettingsCard } from './cluster-settings.tsx';
 import { EntryDialog } from './entry-dialog.tsx';
+import { SettingDescription } from './setting-description.tsx';
 import { SettingSwitches } from './setting-switches.tsx';
-import {
-  findForm,
-  findFormPage,
-  settingDescription,
-  settingKeywords,
-  settingLabel,
-} from './setting-texts.ts';
+import { findForm, findFormPage, settingKeywords, settingLabel } from './setting-texts.ts';
 import { formatSetting } from './setting-value.ts';
 import { WithSettings } from './settings-notices.tsx';
 import { useScopeName } from './use-scope-name.ts';
@@ -185,10 +180,8 @@ function ReadOnlyDialog({ entry, state: { isWritable, file }, onClose }: ReadOnl
   const indentedValue = (entry.value || t('settings.none')).replace(/^/gm, '  ');
   return (
     <Dialog opened title={settingLabel(t, entry.name)} size="lg" onClose={onClose}>
-      <BodyText>
-        {settingDescription(t, entry.name)}{' '}
-        {(entry.keeper === null || !isWritable) && t('settings.editFile', { file })}
-      </BodyText>
+      <SettingDescription name={entry.name} />
+      {(entry.keeper === null || !isWritable) && <BodyText>{t('settings.editFile', { file })}</BodyText>}
       <pre className="sg-source">{`${entry.name}:\n${indentedValue}`}</pre>
     </Dialog>
   );

@@ -7,7 +7,8 @@
 import { z } from 'zod';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { type Alert, type AlertCode, storedAlertSchema } from '#node/admin/server/api/alert-source.ts';
+import type { AlertCode } from '#node/admin/server/api/alert-kinds.ts';
+import { type Alert, storedAlertSchema } from '#node/admin/server/api/alert-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 const HISTORY_RETENTION_MS = 90 * DAY_MS; // Long enough to spot recurring problems.

@@ -5,7 +5,8 @@
  * lost majority, a takeover and a new address. Only the cause is reported, and it mentions the effects. If several
  * gateways have observed the cause, the first by name reports it, so neither a leader nor a majority is needed.
  */
-import { type Alert, type AlertCode, createAlert } from '#node/admin/server/api/alert-source.ts';
+import type { AlertCode } from '#node/admin/server/api/alert-kinds.ts';
+import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { getMailFlowRole, PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { endTime, isDuring, isPlanned, type Observation, overlaps, TOLERANCE_MS } from './observations.ts';
 

@@ -6,7 +6,8 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { type AlertCode, createAlert, storedAlertSchema } from '#node/admin/server/api/alert-source.ts';
+import type { AlertCode } from '#node/admin/server/api/alert-kinds.ts';
+import { createAlert, storedAlertSchema } from '#node/admin/server/api/alert-source.ts';
 import type { Finding } from './correlate.ts';
 
 const RETENTION_MS = 90 * DAY_MS; // As for alerts.

@@ -5,13 +5,12 @@
 
 import { type FlowTotals, TRANSIT_BOUNDS_SECONDS } from '#node/history/traces/flow/flow-tally.ts';
 import { PROTECTION_KINDS } from '#node/storage/trace/protection-label.ts';
+import { formatMetricHeader, METRICS, type MetricName } from './metric-catalogue.ts';
 
 interface Counter {
-  readonly name: string;
-  readonly help: string;
-  /** The first word of its keys in the totals; the remaining words are the values of `labels`. */
+  readonly name: MetricName;
+  /** The first word of its keys in the totals; the remaining words are the values of its labels. */
   readonly keyPrefix: string;
-  readonly labels: readonly string[];
   /** Keys that are exported from the start, because Prometheus sees no increase in a series that begins at 1. */
   readonly initialKeys: readonly string[];
 }
@@ -19,23 +18,17 @@ interface Counter {
 const COUNTERS: readonly Counter[] = [
   {
     name: 'sealgate_received_mails_total',
-    help: 'Messages accepted by SMTP, by zone of origin',
     keyPrefix: 'received',
-    labels: ['zone'],
     initialKeys: ['received inside', 'received outside'],
   },
   {
     name: 'sealgate_refusals_total',
-    help: 'Connections, commands and messages rejected during the SMTP session',
     keyPrefix: 'refused',
-    labels: [],
     initialKeys: ['refused'],
   },
   {
     name: 'sealgate_mails_total',
-    help: 'Policy decisions, one per recipient; protection is as sent, or as received for incoming mail',
     keyPrefix: 'decided',
-    labels: ['direction', 'protection', 'outcome'],
     initialKeys: ['outgoing', 'incoming'].flatMap((direction) => [
       ...PROTECTION_KINDS.map((protection) => `decided ${direction} ${protection} passed`),
       ...['held', 'returned'].map((outcome) => `decided ${direction} none ${outcome}`),
@@ -43,16 +36,12 @@ const COUNTERS: readonly Counter[] = [
   },
   {
     name: 'sealgate_monitor_matches_total',
-    help: 'Messages that a rule in monitor mode matched, by what it would have done',
     keyPrefix: 'monitored',
-    labels: ['organisation', 'effect', 'rule'],
     initialKeys: [],
   },
   {
     name: 'sealgate_delivery_attempts_total',
-    help: 'Delivery attempts to the next hop',
     keyPrefix: 'sent',
-    labels: ['outcome'],
     initialKeys: ['sent delivered', 'sent deferred', 'sent bounced'],
   },
 ];
@@ -62,20 +51,20 @@ const escapeLabelValue = (word = ''): string =>
   decodeURIComponent(word).replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
 
 export function formatFlowMetrics({ totals, transit }: FlowTotals): string {
-  const counters = COUNTERS.flatMap(({ name, help, keyPrefix, labels, initialKeys }) => {
+  const counters = COUNTERS.flatMap(({ name, keyPrefix, initialKeys }) => {
+    const { labels } = METRICS[name];
     const countedKeys = Object.keys(totals).filter((key) => key.split(' ')[0] === keyPrefix);
     const keys = new Set([...initialKeys, ...countedKeys]);
     const samples = [...keys].map((key) => {
       const pairs = labels.map((label, index) => `${label}="${escapeLabelValue(key.split(' ')[index + 1])}"`);
       return `${name}${pairs.length > 0 ? `{${pairs}}` : ''} ${totals[key] ?? 0}`;
     });
-    return [`# HELP ${name} ${help}`, `# TYPE ${name} counter`, ...samples];
+    return [...formatMetricHeader(name), ...samples];
   });
   const name = 'sealgate_mail_transit_seconds';
   return [
     ...counters,
-    `# HELP ${name} Time from the arrival of a message until the next hop accepts it`,
-    `# TYPE ${name} histogram`,
+    ...formatMetricHeader(name),
     ...TRANSIT_BOUNDS_SECONDS.map((bound) => `${name}_bucket{le="${bound}"} ${transit.within[bound] ?? 0}`),
     `${name}_bucket{le="+Inf"} ${transit.count}`,
     `${name}_sum ${transit.sumMs / 1000}`,

@@ -5,7 +5,8 @@
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { seatUsageWarning } from '#domain/users/seats.ts';
-import { type Alert, type AlertCode, createAlert } from '#node/admin/server/api/alert-source.ts';
+import type { AlertCode } from '#node/admin/server/api/alert-kinds.ts';
+import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { getMailFlowRole } from '#node/host/supervisor/process-table.ts';
 import { conditionAlert, memberAlerts, offlineAlerts } from './cluster-alerts.ts';
 import { hsmKeyAlerts } from './hsm-key-alerts.ts';

@@ -4,7 +4,7 @@ import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
-import type { AlertCode } from '#node/admin/server/api/alert-source.ts';
+import type { AlertCode } from '#node/admin/server/api/alert-kinds.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { filterAssignedAddresses, localAddresses } from '#node/platform/service-address/local-addresses.ts';
 

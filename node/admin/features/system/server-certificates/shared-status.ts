@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import { cloudKey } from '#domain/admin/system/shared-certificates.ts';
-import { type Alert, type AlertCode, createAlert } from '#node/admin/server/api/alert-source.ts';
+import type { AlertCode } from '#node/admin/server/api/alert-kinds.ts';
+import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';

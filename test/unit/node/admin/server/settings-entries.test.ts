@@ -15,11 +15,6 @@ import { adminTexts } from '#test/support/admin-texts.ts';
 const texts = adminTexts('en');
 
 describe('the entries that operators may change', () => {
-  it('each have a description in the admin UI', () => {
-    for (const name of ENTRY_NAMES.filter(getManagingRole))
-      assert.ok(texts.settings.does[name.replaceAll('.', '_')], name);
-  });
-
   it('exclude every file and program, and demo mode', () => {
     const paths = ENTRY_NAMES.filter((name) => /(?:File|Folder|tlsCertificate|tlsKey|binary)$/.test(name));
     assert.ok(paths.length > 10);
