@@ -145,6 +145,11 @@ const quarantine = createRoute({
   path: '/mails/held',
   beforeLoad: () => redirect({ to: '/mails', search: { view: 'quarantine' }, replace: true }),
 });
+const legacyConnectionRules = createRoute({
+  getParentRoute: () => root,
+  path: '/mail-flow/door', // legacy name
+  beforeLoad: () => redirect({ to: '/mail-flow/connection-rules', replace: true }),
+});
 
 const systemSettings = createRoute({
   getParentRoute: () => root,
@@ -169,6 +174,7 @@ export const router = createRouter({
     overview,
     messages,
     quarantine,
+    legacyConnectionRules,
     page('/mails/$spoolId', () => import('#ui/pages/messages/message-page.tsx'), 'MessagePage'),
     certificates,
     page(
@@ -238,7 +244,7 @@ export const router = createRouter({
     ),
     page('/mail-flow/tls', () => import('#ui/pages/mail-flow/tls/tls-page.tsx'), 'TlsPage'),
     page(
-      '/mail-flow/door',
+      '/mail-flow/connection-rules',
       () => import('#ui/pages/mail-flow/connection-rules/connection-rules-page.tsx'),
       'ConnectionRulesPage',
     ),

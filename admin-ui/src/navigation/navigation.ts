@@ -132,7 +132,7 @@ export const MENU: readonly MenuItem[] = [
     page('routes', '/mail-flow/routes', 'settings.state', 'guides/mail-flow#routes'),
     page('listeners', '/mail-flow/listeners', 'settings.state', 'guides/mail-flow#listeners'),
     page('limits', '/mail-flow/limits', ['door.state', 'settings.state'], 'guides/mail-flow#limits'),
-    page('connectionRules', '/mail-flow/door', 'door.state', 'guides/mail-flow#connection-rules'),
+    page('connectionRules', '/mail-flow/connection-rules', 'door.state', 'guides/mail-flow#connection-rules'),
     page('inboundTls', '/mail-flow/inbound-tls', 'inboundTls.check', 'guides/mail-flow#publish-dane-and-mta-sts'),
     page('outboundTls', '/mail-flow/tls', 'tlsOut.statistics', 'guides/mail-flow#tls'),
     page('dkim', '/mail-flow/dkim', 'dkim.state', 'guides/mail-flow#dkim-arc-and-authentication-results'),

@@ -92,12 +92,18 @@ export async function planFile(api: Api, file: string, { prune }: { prune: boole
 
 async function planSections(input: Mapping, context: PlanContext): Promise<Step[]> {
   const names = SECTIONS.map(({ name }) => name);
-  for (const name of Object.keys(input).filter((key) => !names.includes(key)))
+  const isKeyOf = (section: Section, key: string): boolean =>
+    key === section.name || key === section.legacyName;
+  for (const name of Object.keys(input).filter((key) => !SECTIONS.some((section) => isKeyOf(section, key))))
     context.reportProblem([name], `there is no such section; the sections are ${names.join(', ')}`);
   const changes: Step[] = [];
   const removals: Step[] = [];
-  for (const { name, plan } of SECTIONS.filter((section) => Object.hasOwn(input, section.name))) {
-    const steps = await plan(input[name], context);
+  for (const section of SECTIONS) {
+    const [key, duplicate] = Object.keys(input).filter((candidate) => isKeyOf(section, candidate));
+    if (key === undefined) continue;
+    if (duplicate !== undefined)
+      context.reportProblem([duplicate], `this is the same section as ${key}; keep one of them`);
+    const steps = await section.plan(input[key], context, key);
     changes.push(...steps.filter(({ sign }) => sign !== '-'));
     removals.unshift(...steps.filter(({ sign }) => sign === '-'));
   }
@@ -145,9 +151,13 @@ async function fetchInitialState(api: Api): Promise<PlanContext['plannedState']>
 
 export async function exportState(api: Api): Promise<{ value: Mapping; text: string }> {
   const value: Record<string, unknown> = {};
-  for (const { name, fetchCurrent } of SECTIONS) value[name] = await fetchCurrent(api);
+  const file: Record<string, unknown> = {};
+  for (const { name, legacyName = name, fetchCurrent } of SECTIONS) {
+    file[name] = await fetchCurrent(api);
+    value[legacyName] = file[name];
+  }
   return {
     value,
-    text: FILE_HEADER + stringify(value, { lineWidth: YAML_LINE_WIDTH, aliasDuplicateObjects: false }),
+    text: FILE_HEADER + stringify(file, { lineWidth: YAML_LINE_WIDTH, aliasDuplicateObjects: false }),
   };
 }

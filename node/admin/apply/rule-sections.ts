@@ -132,22 +132,24 @@ async function planRules(
 }
 
 export const ruleSetSection: Section = {
-  name: 'ruleBook',
+  name: 'ruleSet',
+  legacyName: 'ruleBook',
   fetchCurrent: async (api) => (await fetchPolicyState(api)).published?.book ?? DEFAULT_RULE_SET,
-  plan: (input, context) => planRules(context, ['ruleBook'], input),
+  plan: (input, context, key) => planRules(context, [key], input),
 };
 
 export const organisationRuleSetsSection: Section = {
-  name: 'organisationRuleBooks',
+  name: 'organisationRuleSets',
+  legacyName: 'organisationRuleBooks',
   async fetchCurrent(api) {
     const ruleSets: Record<string, unknown> = {};
     for (const { name, ownRules } of await listOrganisations(api))
       if (ownRules) ruleSets[name] = (await fetchPolicyState(api, name)).published?.book;
     return ruleSets;
   },
-  async plan(input, context) {
+  async plan(input, context, key) {
     const parseName = (rawName: string, path: Path) => checkOrganisationExists(context, rawName, path);
-    const entries = parseEntries(context, 'organisationRuleBooks', input, parseName, z.unknown());
+    const entries = parseEntries(context, key, input, parseName, z.unknown());
     const steps: Step[] = [];
     for (const [name, { path, desired }] of entries)
       steps.push(...(await planRules(context, path, desired, name)));

@@ -50,9 +50,12 @@ export interface PlanContext {
 
 export interface Section {
   readonly name: string;
+  /** An earlier release's name. Files may still use it, and `apply export --json` does. */
+  readonly legacyName?: string;
   /** The gateway's current state, in the format of the file. */
   fetchCurrent(api: Api): Promise<unknown>;
-  plan(input: unknown, context: PlanContext): Promise<readonly Step[]>;
+  /** `key` is the section's name as the file has it. */
+  plan(input: unknown, context: PlanContext, key: string): Promise<readonly Step[]>;
 }
 
 /** The schema that the gateway validates this input field with. */

@@ -50,7 +50,8 @@ describe('the connection rules page', () => {
   }
 
   it("describes a rule's restrictions in words", async () => {
-    await page.goto(`${web.url}/mail-flow/door`);
+    await page.goto(`${web.url}/mail-flow/door`); // legacy name
+    await page.waitForURL('**/mail-flow/connection-rules');
     await page.getByText('Allowed senders: scanner@example.org').waitFor();
   });
 

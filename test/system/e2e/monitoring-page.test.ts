@@ -43,7 +43,7 @@ it('adds, tests and removes a channel, and shows one that fails', async (t) => {
   await page.goto(`${stage.web.url}/system/alarms`);
   await page.getByRole('button', { name: 'Send a test: chat' }).click();
   await page.getByText('Not sent: status 503').waitFor();
-  await page.getByText('queue-stuck').waitFor();
+  await page.getByText('3 messages are in the queue, the oldest for 2 h').waitFor();
   await stage.check('alarms');
   await page.getByRole('button', { name: 'Add a channel' }).click();
   await page.getByLabel('Name').fill('Night shift');

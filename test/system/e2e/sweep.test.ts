@@ -40,7 +40,7 @@ const EXPECTED_TEXTS: Readonly<Record<string, string>> = {
   '/mail-flow/cloud': 'Exchange Online (Microsoft 365)',
   '/mail-flow/devices': 'scanner-3',
   '/mail-flow/dkim': 'sealgate1-ed._domainkey.example.org',
-  '/mail-flow/door': 'Blocked network',
+  '/mail-flow/connection-rules': 'Blocked network',
   '/mail-flow/inbound-tls': '_smtp._tls.example.org',
   '/mail-flow/limits': 'Queue lifetime',
   '/mail-flow/listeners': 'Submission for devices',

@@ -115,7 +115,7 @@ it('sends the buffered log lines with correlating IDs, and reports that the aler
   );
   await until(() => listWebhookCalls('ended').length > 0, WAIT_MS, gateway.output);
   assert.equal(listWebhookCalls('raised').length, 1);
-  assert.match(await sealgate('alarms'), /amber +syslog-away/);
+  assert.match(await sealgate('alarms'), /warning +Logs cannot be sent to the syslog server/);
 });
 
 it('sends a test alert to a syslog channel', async () => {

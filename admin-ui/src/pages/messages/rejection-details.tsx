@@ -70,7 +70,7 @@ function RejectionProperties({ rejection }: { rejection: RejectionRow }) {
         {rule !== null && (
           <DataListEntry label={t('tracking.connectionRule')}>
             {can('door.state') ? (
-              <TextLink inherit to="/mail-flow/door">
+              <TextLink inherit to="/mail-flow/connection-rules">
                 {rule}
               </TextLink>
             ) : (

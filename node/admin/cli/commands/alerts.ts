@@ -9,7 +9,7 @@ import { base64File, omitUndefined } from '../core/values.ts';
 export const commands: Commands = {
   'alerts list': command({
     summary: "List this gateway's alerts and the cluster's incidents, newest first",
-    details: '`sealgate status` shows the active ones.',
+    details: '`sealgate status` shows the active ones. With `--json`, each alert has its code.',
     run: withOtherGateways(
       'alerts',
       listRows(
@@ -17,9 +17,8 @@ export const commands: Commands = {
         {
           'since (UTC)': (a) => formatTime(a.sinceMs),
           ended: (a) => formatTime(a.endedAtMs),
-          severity: (a) => a.severity,
-          alert: (a) => a.code,
-          '': (a) => a.sentence,
+          severity: (a) => (a.severity === 'red' ? 'critical' : 'warning'),
+          alert: (a) => a.sentence,
         },
         'No alerts have been raised. A new problem is listed here after a delay; see the current ones with: sealgate status',
       ),

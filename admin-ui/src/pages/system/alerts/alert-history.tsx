@@ -55,7 +55,7 @@ export function AlertHistory() {
               badgeColumn(t('alarms.column.state'), (row) => stateLabel(row, t), stateTone),
               { label: t('alarms.column.since'), value: (row) => row.sinceMs, isTime: true },
               { label: t('alarms.column.until'), value: (row) => row.endedAtMs, isTime: true },
-              { label: t('alarms.column.code'), value: (row) => row.code, filter: true, fit: 'nowrap' },
+              { label: t('alarms.column.code'), value: (row) => row.code, hidden: true },
             ]}
             rowKey={alertKey}
             onOpen={(row) => setOpenKey(alertKey(row))}
@@ -73,7 +73,7 @@ function AlertPanel({ alert, onClose }: { alert: PastAlert; onClose(): void }) {
   const { t } = useTranslation();
   const { summary, advice } = alertText(alert, t);
   return (
-    <SidePanel title={alert.code} onClose={onClose}>
+    <SidePanel title={t('alarms.history')} onClose={onClose}>
       <StatusBadge tone={stateTone(alert)}>{stateLabel(alert, t)}</StatusBadge>
       <RowTitle long>{summary}</RowTitle>
       {!isResolved(alert) && (

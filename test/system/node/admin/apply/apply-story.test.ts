@@ -115,7 +115,7 @@ describe('sealgate apply', () => {
       ownerNotices: !(await exportSettings()).ownerNotices,
       trustOnFirstUse: { '*': true, 'Bank.example': false },
       seatLimit: 50,
-      ruleBook: ruleSet,
+      ruleSet,
       organisationRuleBooks: { town: ruleSet, first: DEFAULT_RULE_SET },
     };
     const { changes } = await json<{ changes: { path: string[] }[] }>(apply(wanted, '--json'));
@@ -124,6 +124,11 @@ describe('sealgate apply', () => {
     assert.match(await expectSuccess(run('policy', '--organisation', 'town')), /name: Hold/);
     const exported = await expectSuccess(run('apply', 'export'));
     assert.doesNotMatch(exported, /very secret/);
+    assert.match(exported, /^ruleSet:$[\s\S]*^organisationRuleSets:$/m);
+    assert.match(
+      await expectRefusal({ ruleSet, ruleBook: ruleSet }),
+      /ruleBook: this is the same section as ruleSet/,
+    );
     assert.match(await assertRecordsNothing(() => expectSuccess(apply(exported, '--prune'))), NO_CHANGE);
   });
 
@@ -317,7 +322,11 @@ describe('sealgate apply --prune', () => {
     assert.deepEqual(exported.timeStampServers, {});
     assert.deepEqual(exported.connectionLimits, {});
     assert.equal(exported.seatLimit, 50);
-    assert.deepEqual(exported.ruleBook, DEFAULT_RULE_SET);
+    assert.deepEqual(exported.ruleSet, DEFAULT_RULE_SET);
+    assert.deepEqual(
+      (await json<{ ruleBook: unknown }>(run('apply', 'export', '--json'))).ruleBook,
+      DEFAULT_RULE_SET,
+    );
     assert.match(await assertRecordsNothing(() => expectSuccess(apply(all, '--prune'))), NO_CHANGE);
   });
 });
