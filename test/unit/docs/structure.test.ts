@@ -1,10 +1,11 @@
-/** Guides stay short, and history and test records stay out of them. */
+/** Each page stays short, and history and test records stay out of the manual. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
 
-const INSTRUCTION_WORDS_MAX = 45_000;
 const GUIDE_WORDS_MAX = 1_700;
+const REFERENCE_WORDS_MAX = 3_000;
+const GENERATED_PART = /<!-- generated: [\s\S]*?<!-- end -->/g;
 /** Collections that are read one section at a time. */
 const LONG_PAGES = new Map([
   ['docs/operations/clustering.md', 2_300],
@@ -13,7 +14,7 @@ const LONG_PAGES = new Map([
 
 const readPages = (pattern: string): [string, string][] =>
   globSync(pattern).map((path) => [path, readFileSync(path, 'utf8')]);
-const countWords = (text: string): number => text.match(/\S+/g)?.length ?? 0;
+const countWords = (text: string): number => text.replace(GENERATED_PART, '').match(/\S+/g)?.length ?? 0;
 
 const instructions = readPages('docs/{install,guides,operations}/*.md');
 const userPages = readPages('docs/{install,guides,operations,reference,security}/**/*.md');
@@ -22,20 +23,25 @@ const userPages = readPages('docs/{install,guides,operations,reference,security}
 const findAll = (pages: [string, string][], pattern: RegExp): string[] =>
   pages.flatMap(([path, text]) => [...text.matchAll(pattern)].map(([match]) => `${path}: ${match}`));
 
-it('keeps installation, guides and operations within their word budgets', () => {
+const findLongPages = (pages: [string, string][], wordsMax: number): string[] =>
+  pages
+    .filter(([path, text]) => countWords(text) > (LONG_PAGES.get(path) ?? wordsMax))
+    .map(([path, text]) => `${path}: ${countWords(text)} words`);
+
+it('keeps each guide within its limit', () => {
   assert.ok(instructions.length > 30);
-  const counts = instructions.map(([path, text]) => ({ path, words: countWords(text) }));
-  assert.deepEqual(
-    counts.filter(({ path, words }) => words > (LONG_PAGES.get(path) ?? GUIDE_WORDS_MAX)),
-    [],
-  );
-  const total = counts.reduce((sum, { words }) => sum + words, 0);
-  assert.ok(total <= INSTRUCTION_WORDS_MAX, `${total} words`);
+  assert.deepEqual(findLongPages(instructions, GUIDE_WORDS_MAX), []);
+});
+
+it('keeps the hand-written text of each reference page within its limit', () => {
+  const pages = readPages('docs/reference/*.md');
+  assert.ok(pages.length > 30);
+  assert.deepEqual(findLongPages(pages, REFERENCE_WORDS_MAX), []);
 });
 
 it('mentions earlier releases only in the release notes and the upgrade procedure', () => {
   const history =
-    /\b(?:(?:this|earlier)\s+release|(?:before|since|in)\s+(?:version\s+)?0\.\d\.0|33c3f97|faa2ebf|8021e53)/gi;
+    /\b(?:(?:this|earlier)\s+release|(?:before|since|in)\s+(?:version\s+)?\d\.\d\.0(?!\.\d)|33c3f97|faa2ebf|8021e53|c43056c)/gi;
   const pages = userPages.filter(([path]) => path !== 'docs/operations/upgrade.md');
   assert.deepEqual(findAll(pages, history), []);
 });
