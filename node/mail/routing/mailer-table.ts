@@ -235,10 +235,11 @@ export function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel):
   const targets = [target, ...fallbackHops.map((hop) => hop.target)];
   const isMixed = targets.some(isRecipientMx) && !targets.every(isRecipientMx);
   // Only a route to the MX hosts of one partner can mean its password for them.
-  const isPartnerRoute = isRecipientMx(target) && hasOneDomain(row);
+  const isPartnerRoute = isRecipientMx(target) && (hasOneDomain(row) || (!isMixed && isWithinDomain(row)));
+  const user = targets.every(isRecipientMx) && !isPartnerRoute ? undefined : row.user;
   // Rows with different options do not share connections to the same server.
   const options = [
-    ...(row.user === undefined ? [] : [row.user]),
+    ...(user === undefined ? [] : [user]),
     ...(row.oauth ? [Object.values(row.oauth).join(' ')] : []),
     ...(fallbackHops.length > 0 ? [[...fallbackHops.map(hopKey), spread ? 'spread' : ''].join(' ')] : []),
     ...(hasLimits ? [`${connectionsMax ?? ''}x${mailsPerMinute ?? ''}`] : []),
@@ -250,7 +251,7 @@ export function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel):
     ...(fallbackHops.length > 0 ? { fallbackHops, spread } : {}),
     tls,
     isApproved: row.tlsMethod ? true : undefined,
-    user: row.user ?? null,
+    user: user ?? null,
     passwordFile: row.passwordFile ?? null,
     ...(isMixed && !isPartnerRoute && { skipsLoginAtMx: true }),
     ...(row.oauth && { oauth: row.oauth }),
@@ -270,6 +271,10 @@ export function hasOneDomain({ name, domain: pattern }: RouteRow): boolean {
   const domain = pattern.slice(pattern.lastIndexOf('@') + 1);
   return name === undefined && !domain.includes('*') && !domain.startsWith('.');
 }
+
+/** Whether the route's pattern ends in a fixed domain, as `.example.org` and `mail-*.example.org` do. */
+const isWithinDomain = ({ name, domain: pattern }: RouteRow): boolean =>
+  name === undefined && /\.[^.*@]+\.[^.*@]+$/.test(pattern);
 
 /** For `mx:*`, the key contains the recipient's domain, because messages with the same key all go to the same servers. */
 export function hopKey({ target, port }: Hop): string {

@@ -85,6 +85,27 @@ describe('a row of the mailer table', () => {
     assert.equal(isShared('b.relayed.example', 'c.relayed.example'), true);
   });
 
+  it("offers its password to a recipient's MX hosts only if it is confined to one partner", () => {
+    const offersPassword = (domain: string): boolean => {
+      const route = createRouter([
+        { ...routeTo(25), domain, host: 'mx:*', user: 'gateway', passwordFile: 'password' },
+      ]);
+      const { user, passwordFile } = route('jo@mail-1.partner.example', false);
+      assert.equal(passwordFile, 'password', `${domain} matches`);
+      return user !== null;
+    };
+    const confined = [
+      'mail-1.partner.example',
+      'jo@mail-1.partner.example',
+      '.partner.example',
+      'mail-*.partner.example',
+    ];
+    assert.deepEqual(
+      [...confined, '*', '.example', 'mail-1.*', '*partner.example'].filter(offersPassword),
+      confined,
+    );
+  });
+
   it('uses its other hosts while the first is down', async () => {
     const first = await startHop();
     const second = await startHop();
