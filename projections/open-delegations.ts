@@ -14,14 +14,23 @@ export function getRelistedAtMs({ directory, users }: Omit<Models, 'delegations'
   return relistedAtMs > (users.removedAtMs(address) ?? Number.POSITIVE_INFINITY) ? relistedAtMs : 0;
 }
 
+/** When the address last got a new holder, or 0. A user who is added again counts as one. */
+export function getHeldSinceMs(models: Omit<Models, 'delegations'>, address: string): number {
+  const { directory, users } = models;
+  return Math.max(
+    users.readdedAtMs(address),
+    getRelistedAtMs(models, address),
+    directory.reassignedAtMs(address),
+  );
+}
+
 /** Whether `address` has had a new holder since the delegation of `absentUser` was made. A user who returns counts as one. */
 export function hasLapsed(models: Models, absentUser: string, address = absentUser): boolean {
-  const { delegations, directory, users } = models;
-  const relistedAtMs = getRelistedAtMs(models, address);
-  const reassignedAtMs = address === absentUser ? directory.reassignedAtMs(address) : 0;
-  return (
-    delegations.changedAtMs(absentUser) < Math.max(users.readdedAtMs(address), relistedAtMs, reassignedAtMs)
-  );
+  const heldSinceMs =
+    address === absentUser
+      ? getHeldSinceMs(models, address)
+      : Math.max(models.users.readdedAtMs(address), getRelistedAtMs(models, address));
+  return models.delegations.changedAtMs(absentUser) < heldSinceMs;
 }
 
 /** Includes expired delegations. */

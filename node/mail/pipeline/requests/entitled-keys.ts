@@ -15,6 +15,7 @@ import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki
 import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import type { Request, Result } from '#node/platform/ipc/port.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
+import { getHeldSinceMs } from '#projections/open-delegations.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
@@ -59,19 +60,19 @@ export function collectDecryptKeys(
 
 const countKeys = (keys: DecryptKeys): number => keys.decryptCertificates.length + keys.decryptOpenPgp.length;
 
-/** When a directory gives an address to another account, the keys from before remain the previous owner's. */
+/** When an address gets a new holder, the keys from before remain the previous owner's. */
 function withoutInheritedKeys(
-  { ownKeys, directory }: ReadModels,
+  models: ReadModels,
   addresses: readonly string[],
   keys: DecryptKeys,
 ): DecryptKeys {
   const ownAddresses = new Set(addresses.map(addressKey));
   const isOwn = ({ keyId }: { readonly keyId: string }): boolean => {
-    const key = ownKeys.get(keyId);
+    const key = models.ownKeys.get(keyId);
     if (key?.facts.owner.kind !== 'person') return true;
     const { address } = key.facts.owner;
     // A key of any other address is here because an operator assigned it.
-    return !ownAddresses.has(addressKey(address)) || key.since >= directory.reassignedAtMs(address);
+    return !ownAddresses.has(addressKey(address)) || key.since >= getHeldSinceMs(models, address);
   };
   return {
     decryptCertificates: keys.decryptCertificates.filter(isOwn),
@@ -94,7 +95,7 @@ export async function findEntitledKeys(
     deliveries.some(
       ({ recipient, atMs }) =>
         // Mail from before the address was reassigned belongs to its previous owner.
-        atMs >= models.directory.reassignedAtMs(name) &&
+        atMs >= getHeldSinceMs(models, name) &&
         userAddressVariants(models, recipient).some((alias) => addressKey(alias) === addressKey(name)),
     ),
   );

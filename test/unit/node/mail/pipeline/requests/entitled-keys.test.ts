@@ -18,8 +18,10 @@ const annaMaria = 'anna-maria@example.org';
 const renamed = 'carol.first@example.org';
 const dora = 'dora@example.org';
 const eve = 'eve@example.org';
+const readded = 'hugo@example.org';
 const DOMAIN_KEY_ADDRESS = 'domain-confidentiality-authority@example.org';
 const CAROL_JOINED_MS = 100;
+const READDED_MS = 150;
 
 const KEYS = Object.entries({
   anna: [anna, 1],
@@ -27,6 +29,8 @@ const KEYS = Object.entries({
   predecessor: [carol, 1],
   carol: [carol, 200],
   dora: [dora, 200],
+  leaver: [readded, 1],
+  hugo: [readded, 200],
   domain: [DOMAIN_KEY_ADDRESS, 1],
 } as const).map(([keyId, [address, since]]) => ({
   status: 'retired',
@@ -99,6 +103,8 @@ const models = {
   users: {
     findOrganisation: (address: string) => (address.endsWith('@second.example') ? 'second' : 'first'),
     findEnrolled: (address: string) => ENROLLED[address] ?? null,
+    readdedAtMs: (address: string) => (address === readded ? READDED_MS : 0),
+    removedAtMs: () => null,
     findRenamed: () => null,
     listRenamedTo: () => [],
   },
@@ -130,6 +136,11 @@ describe('the keys for an old message', () => {
   it("exclude the keys and deliveries of an address's previous owner", async () => {
     assert.equal(await readKeys(carol, [{ recipient: carol, atMs: CAROL_JOINED_MS - 1 }]), 'carol');
     assert.equal(await readKeys(carol, [{ recipient: carol, atMs: CAROL_JOINED_MS }]), 'carol domain');
+  });
+
+  it("exclude a leaver's keys and deliveries after an operator has added the address again", async () => {
+    assert.equal(await readKeys(readded, [{ recipient: readded, atMs: READDED_MS - 1 }]), 'hugo');
+    assert.equal(await readKeys(readded, [{ recipient: readded, atMs: READDED_MS }]), 'domain hugo');
   });
 
   it("include the domain key only after a delivery to one of the user's addresses", async () => {
