@@ -1,6 +1,6 @@
 /**
  * What operators do about a divergence: the events that only an older generation has, which a returning gateway brought
- * back (docs/development/adr/0043-merging-diverged-events.md).
+ * back (docs/development/adr/0026-offline-operation.md).
  *
  * Stream `divergence/<id>`. The divergence itself is recorded in the cluster's stream.
  */

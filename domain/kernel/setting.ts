@@ -1,6 +1,6 @@
 /**
  * A setting in the event log: one value, which one type of event replaces as a whole
- * (docs/development/adr/0040-declared-settings.md).
+ * (docs/development/adr/0018-settings.md).
  */
 import type { z } from 'zod';
 import { isSameJson } from './canonical-json.ts';

@@ -1,4 +1,4 @@
-/** The mail add-in's own host name, which is derived from that of a public site (docs/development/adr/0056-add-in-host-name.md). */
+/** The mail add-in's own host name, which is derived from that of a public site (docs/development/adr/0030-mail-add-in.md). */
 
 const LABEL = 'addin';
 const LABEL_CHARS_MAX = 63; // RFC 1035 §2.3.4

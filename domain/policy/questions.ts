@@ -1,5 +1,5 @@
 /**
- * The questions that a sender is asked about doubtful recipients, and the facts behind them (ADR 0058). Decision records and
+ * The questions that a sender is asked about doubtful recipients, and the facts behind them (ADR 0040). Decision records and
  * quarantined messages store these types, so fields may only be added. Pure.
  */
 

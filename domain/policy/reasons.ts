@@ -1,6 +1,6 @@
 /**
  * The reasons for a decision, as codes with parameters. Their texts are in `locales/<language>/admin/reasons.json`; see
- * docs/development/adr/0022-messages-are-codes.md. Pure.
+ * docs/development/adr/0022-localisation.md. Pure.
  */
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import {

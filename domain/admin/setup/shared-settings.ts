@@ -1,5 +1,5 @@
 /**
- * Settings that the gateways of a cluster share (docs/development/adr/0023-shared-settings.md).
+ * Settings that the gateways of a cluster share (docs/development/adr/0018-settings.md).
  *
  * Stream `shared-settings`. A value applies to the cluster, to a site or to one gateway, and the narrowest scope wins.
  */

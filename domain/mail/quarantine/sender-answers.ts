@@ -1,5 +1,5 @@
 /**
- * The answers to the questions about one message's recipients (ADR 0058). The first answer to a question stands.
+ * The answers to the questions about one message's recipients (ADR 0040). The first answer to a question stands.
  *
  * Stream `sender-answers/<spool id>`. Events name a question by its id, and hold no address.
  */

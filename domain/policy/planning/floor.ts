@@ -1,6 +1,6 @@
 /**
  * The floor: the least protection that a recipient's copies may have, whatever the rules say
- * (docs/development/adr/0050-protection-floor.md). Pure.
+ * (docs/development/adr/0003-mail-pipeline.md). Pure.
  *
  * The planner works towards it, and the pipeline checks the finished copies against it. It depends only on what a decision
  * records, including every override, so it is never stored.

@@ -1,5 +1,5 @@
 /**
- * Withholds a recipient's copies until the sender has answered the questions about them (ADR 0058). Pure.
+ * Withholds a recipient's copies until the sender has answered the questions about them (ADR 0040). Pure.
  *
  * It runs after the protection has been decided, and can only stop a plan. A question that has been asked stays open until it
  * is answered, whatever the rules and the history say by then.

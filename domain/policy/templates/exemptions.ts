@@ -1,6 +1,6 @@
 /**
  * Exempts senders or recipients from rules that encrypt or ask the sender. An exemption is a condition of each of these rules, not a rule of its own,
- * so it cannot take a message past any other rule (docs/development/adr/0055-exemptions-are-conditions.md). Pure.
+ * so it cannot take a message past any other rule (docs/development/adr/0038-rule-evaluation.md). Pure.
  */
 import { checkAddressPatterns, parseAddressPatterns } from '#domain/formats/patterns/address-pattern.ts';
 import { isRegExp } from '#domain/formats/patterns/regexp-pattern.ts';

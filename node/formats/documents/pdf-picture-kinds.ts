@@ -1,4 +1,4 @@
-/** The table that classifies a picture in a PDF, by its place on the page and by the print in it (ADR 0045). Pure. */
+/** The table that classifies a picture in a PDF, by its place on the page and by the print in it (ADR 0032). Pure. */
 
 /**
  * `scan`: a page of its own, which is never cleared. `screenshot`: it shows so much print that it has to be cleared like a picture

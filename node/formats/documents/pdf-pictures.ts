@@ -1,5 +1,5 @@
 /**
- * Examines the pictures of a PDF (ADR 0045). They are listed while the text is read. Afterwards they are decoded within one
+ * Examines the pictures of a PDF (ADR 0032). They are listed while the text is read. Afterwards they are decoded within one
  * budget of processor time, and classified by the table in `pdf-picture-kinds.ts`. Those that may show text are passed to the
  * reader context, whose caller has them checked or read by OCR. A picture that cannot be classified in time makes the file unreadable.
  */

@@ -1,5 +1,5 @@
 /**
- * The interface of a file listed under `extensions` in `sealgate.yaml` (docs/development/adr/0010-extensions.md).
+ * The interface of a file listed under `extensions` in `sealgate.yaml` (docs/development/adr/0004-cms-implementation.md).
  *
  * An extension is a single ES module that imports only Node built-ins, such as `node:crypto`, and whose default export
  * is an `Extension`. It runs in the `protect` workers, which see plaintext, and in `web`, which needs its names. It

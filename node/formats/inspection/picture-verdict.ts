@@ -1,4 +1,4 @@
-/** Decides whether a picture makes a message unreadable, wherever it is (ADR 0045). Pure. */
+/** Decides whether a picture makes a message unreadable, wherever it is (ADR 0032). Pure. */
 import type { PicturePlacement } from '#node/formats/documents/reader-context.ts';
 import type { Dimensions } from '#node/formats/pictures/dimensions.ts';
 import { isLogoSized, isSmallLogoSized } from '#node/formats/pictures/size-classes.ts';

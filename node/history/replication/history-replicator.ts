@@ -1,6 +1,6 @@
 /**
  * Keeps this gateway's copies of other gateways' history up to date, and serves the transfers of the others
- * (docs/development/adr/0041-history-replication.md).
+ * (docs/development/adr/0037-history-replication-and-retention.md).
  *
  * Each poll surveys the cluster, and pulls every history that belongs on this gateway from its origin or, failing that,
  * from the newest copy. Data passes only between gateways that have applied the same erasures.

@@ -1,6 +1,6 @@
 /**
  * Keeps keepalived configured as the gateway's last heartbeat asks, and sets its VRRP priority from the gateway's
- * health level (docs/development/adr/0024-the-service-address.md).
+ * health level (docs/development/adr/0024-service-address.md).
  *
  * A gateway takes the addresses only from one with a worse health level, because the holder outranks its equals. VRRP waits
  * three advertisements before a takeover. There is no other delay after a failed check.

@@ -1,6 +1,6 @@
 /**
  * File permissions in the data folder when each process has its own user
- * (docs/development/adr/0019-a-service-for-each-process.md). set-rights.ts turns them into ACLs.
+ * (docs/development/adr/0002-process-isolation.md). set-rights.ts turns them into ACLs.
  *
  * A row applies to its folder and everything below it, unless a deeper row overrides it. The backup user can read
  * everything that it backs up. The supervisor can open what it syncs (node/host/supervisor/sync-service.ts).

@@ -1,5 +1,5 @@
 /**
- * Marks a setting in the schema of `sealgate.yaml` as one that operators may change (docs/development/adr/0040-declared-settings.md).
+ * Marks a setting in the schema of `sealgate.yaml` as one that operators may change (docs/development/adr/0018-settings.md).
  *
  * Any other setting can be changed only on the host. That must include everything that names a file or program, which would
  * give the operator the gateway user's privileges, and `tryOut` (demo mode), which would discard a production gateway's mail.

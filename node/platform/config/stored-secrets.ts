@@ -1,5 +1,5 @@
 /**
- * Where a gateway stores the passwords and CA files that all gateways share (docs/development/adr/0042-shared-secrets.md).
+ * Where a gateway stores the passwords and CA files that all gateways share (docs/development/adr/0018-settings.md).
  * A file that `sealgate.yaml` names takes precedence over the stored one.
  *
  * A password's file name is derived from its server and user, so a changed setting cannot send it elsewhere.

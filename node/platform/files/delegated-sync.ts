@@ -1,6 +1,6 @@
 /**
  * fsync for code that may run under the Node.js permission model, which forbids it. A confined process sends the path
- * to an unconfined one, which opens and syncs it (docs/development/adr/0002-processes-and-permissions.md).
+ * to an unconfined one, which opens and syncs it (docs/development/adr/0002-process-isolation.md).
  *
  * The writer keeps its own descriptor open meanwhile, so that the kernel remembers a write-back error until the sync
  * reports it.

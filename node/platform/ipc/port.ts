@@ -1,5 +1,5 @@
 /**
- * The types that all calls between processes and threads share (docs/development/adr/0039-typed-calls.md).
+ * The types that all calls between processes and threads share (docs/development/adr/0039-calls-and-shared-code.md).
  *
  * A port is an interface whose methods take one request, or none. Its caller and its handlers are both derived from it.
  */

@@ -1,6 +1,6 @@
 /**
  * In the Debian package, each process is a systemd service with its own user
- * (docs/development/adr/0019-a-service-for-each-process.md). No privilege is needed to start one: connecting to its
+ * (docs/development/adr/0002-process-isolation.md). No privilege is needed to start one: connecting to its
  * socket activates it, and it runs as long as that connection lasts.
  */
 import { existsSync } from 'node:fs';

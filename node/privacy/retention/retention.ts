@@ -1,6 +1,6 @@
 /**
  * Deletes this gateway's records of past mail when their retention period ends: at each start, and then hourly
- * (docs/development/adr/0037-retention.md).
+ * (docs/development/adr/0037-history-replication-and-retention.md).
  */
 
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Where a gateway keeps its copies of other gateways' history (docs/development/adr/0041-history-replication.md).
+ * Where a gateway keeps its copies of other gateways' history (docs/development/adr/0037-history-replication-and-retention.md).
  *
  * A history is named after its origin: the node id under which its data folder first became a cluster member, or
  * the restore with which it began (own-history.ts).

@@ -1,5 +1,5 @@
 /**
- * The name of this gateway's own history (docs/development/adr/0041-history-replication.md).
+ * The name of this gateway's own history (docs/development/adr/0037-history-replication-and-retention.md).
  *
  * A member that is restored from a backup begins a new history, because the other gateways have more of the old one. So
  * does one whose data folder was put back to an earlier state, for example with a snapshot of its virtual machine.

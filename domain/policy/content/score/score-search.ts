@@ -1,5 +1,5 @@
 /**
- * Scores one text of a message: the points of its best passage (docs/development/adr/0046-scored-content-rules.md). Part of
+ * Scores one text of a message: the points of its best passage (docs/development/adr/0023-scored-content-rules.md). Part of
  * score version 1, and frozen like it.
  */
 import {

@@ -1,6 +1,6 @@
 /**
  * The texts of refusals: a code from `locales/<language>/admin/errors.json` with its parameters, next to the English text that the API and
- * the CLI return. See docs/development/adr/0022-messages-are-codes.md.
+ * the CLI return. See docs/development/adr/0022-localisation.md.
  */
 import {
   type Catalogue,

@@ -1,5 +1,5 @@
 /**
- * Puts a message together again after some of its parts were unwrapped (docs/development/adr/0044-decrypting-beside-other-content.md).
+ * Puts a message together again after some of its parts were unwrapped (docs/development/adr/0006-partially-encrypted-messages.md).
  *
  * Anyone can paste an intercepted ciphertext into a message of their own, for its HTML to leak the plaintext (EFAIL) or for a reply
  * to quote it. Plaintext is therefore taken out of the structure that the sender built, and the HTML there is disarmed. It is shown

@@ -1,6 +1,6 @@
 /**
  * The outcome of one run of the pipeline: all that another gateway needs, besides the original, to finish the run
- * (ADR 0035). A format between versions, so fields may only be added.
+ * (ADR 0008). A format between versions, so fields may only be added.
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';

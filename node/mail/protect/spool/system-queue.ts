@@ -2,7 +2,7 @@
  * Queues what the gateway generates outside the pipeline, such as invitations, receipts and changes to mailboxes.
  *
  * In a cluster the entries are also sealed into a spool file, which is copied and handed over like the original of any
- * other message (ADR 0035). If that fails, they are queued without a copy.
+ * other message (ADR 0008). If that fails, they are queued without a copy.
  */
 
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';

@@ -1,5 +1,5 @@
 /**
- * Serves the mail add-in under its own host name (docs/development/adr/0056-add-in-host-name.md). A gateway answers every
+ * Serves the mail add-in under its own host name (docs/development/adr/0030-mail-add-in.md). A gateway answers every
  * request to the API.
  */
 import type { FastifyInstance } from 'fastify';

@@ -1,5 +1,5 @@
 /**
- * Transport keys: the AES keys with which a token wraps private keys for another token (docs/development/adr/0051).
+ * Transport keys: the AES keys with which a token wraps private keys for another token (docs/development/adr/0013).
  *
  * A private key is too long for RSA-OAEP, and `CKA_WRAP_WITH_TRUSTED` lets it leave only under a key that the security
  * officer has marked as trusted. The officer therefore generates one trusted AES key for each trusted recipient. It wraps

@@ -1,6 +1,6 @@
 /**
  * Copies private keys from this gateway's token to the other gateways' tokens, and takes in theirs
- * (docs/development/adr/0051).
+ * (docs/development/adr/0013).
  *
  * The gateway that has a key sends it; there is no request for a key. The token wraps it only for a recipient that its
  * security officer trusts. The wrapped form exists in the two gateways' memory and on the link between them, and is never

@@ -1,7 +1,7 @@
 /**
  * Time travel: a second set of admin services, built over a past state of the event log
- * (docs/development/adr/0017-time-travel.md). A moment is a time or an event log position; a fold rebuilds the read
- * models by replaying the events up to it.
+ * (docs/development/adr/0017-past-views-and-audit-reports.md). A moment is a time or an event log position; a fold
+ * rebuilds the read models by replaying the events up to it.
  */
 
 import { LogFold } from '#node/admin/audit/log-fold.ts';

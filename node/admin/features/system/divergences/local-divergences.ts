@@ -1,4 +1,4 @@
-/** Lists and merges the diverged events that this gateway has (docs/development/adr/0043-merging-diverged-events.md). */
+/** Lists and merges the diverged events that this gateway has (docs/development/adr/0026-offline-operation.md). */
 
 import { divergenceDecider, divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
 import { formatMergedReason } from '#domain/cluster/merged-reason.ts';

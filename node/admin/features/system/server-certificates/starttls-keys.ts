@@ -1,5 +1,5 @@
 /**
- * Chooses the key of each ACME order (docs/development/adr/0060-dane-for-our-own-domains.md). `receive` keeps its key, because a
+ * Chooses the key of each ACME order (docs/development/adr/0010-inbound-dane.md). `receive` keeps its key, because a
  * TLSA record may pin it, and takes the next one once senders can know that too (RFC 7671 §8.1). Other servers get a new key.
  */
 

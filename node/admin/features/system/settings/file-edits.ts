@@ -1,5 +1,5 @@
 /**
- * Records edits of `sealgate.yaml` when they take effect (docs/development/adr/0018-settings-on-the-page.md).
+ * Records edits of `sealgate.yaml` when they take effect (docs/development/adr/0018-settings.md).
  *
  * Each process notes the version of the file that it has loaded in the record of its lock. When one loads a version
  * that the audit log does not know, the difference is saved on disk, and appended once the log accepts it.

@@ -1,5 +1,5 @@
 /**
- * Keeps this gateway's passwords and CA files in step with the vault (docs/development/adr/0042-shared-secrets.md). The
+ * Keeps this gateway's passwords and CA files in step with the vault (docs/development/adr/0018-settings.md). The
  * most recent change wins, on whichever gateway it was made.
  */
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * Sends and verifies emailed codes for visitors who have only their address (ADR 0030). Anyone can make these requests, so
+ * Sends and verifies emailed codes for visitors who have only their address (ADR 0011). Anyone can make these requests, so
  * neither the response nor its timing reveals whether the address has a message.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /**
  * Sends and verifies the codes and short passwords of webmail users. A mailbox key is released only for a correct one,
- * and only the key of the method that was proved (ADR 0030).
+ * and only the key of the method that was proved (ADR 0011).
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
