@@ -22,7 +22,7 @@ const MAIL_METRICS = {
   ),
   sealgate_refusals_total: counter('Connections, commands and messages rejected during the SMTP session'),
   sealgate_mails_total: counter(
-    'Decisions per recipient. For incoming mail, `protection` is how it arrived. A quarantined message is counted again on release',
+    'Decisions per recipient: `passed`, `held`, `returned` or `deleted`. For incoming mail, `protection` is how it arrived. A quarantined message is counted again on release',
     'direction',
     'protection',
     'outcome',
@@ -34,9 +34,13 @@ const MAIL_METRICS = {
     'rule',
   ),
   sealgate_scanner_up: gauge('Whether a virus scanner responds', 'scanner'),
-  sealgate_scans_total: counter('Virus scans since the gateway started', 'scanner', 'result'),
+  sealgate_scans_total: counter(
+    'Virus scans since the gateway started: `clean`, `infected`, `unscannable` or `failed`',
+    'scanner',
+    'result',
+  ),
   sealgate_delivery_attempts_total: counter(
-    "Delivery attempts, including those for the gateway's own notifications",
+    "Delivery attempts, including those for the gateway's own notifications: `delivered`, `deferred` or `bounced`",
     'outcome',
   ),
   sealgate_mail_transit_seconds: {
@@ -55,7 +59,11 @@ const MAIL_METRICS = {
 const GATEWAY_METRICS = {
   sealgate_ready: gauge('Whether the gateway accepts and processes mail'),
   sealgate_process_up: gauge('Whether a process responds', 'process'),
-  sealgate_alarms: gauge('Active alerts, including those not yet sent to a channel', 'code', 'severity'),
+  sealgate_alarms: gauge(
+    'Active alerts, including those not yet sent to a channel: `red` (critical) or `amber`',
+    'code',
+    'severity',
+  ),
   sealgate_spool_free_bytes: gauge('Free disk space for the spool'),
   sealgate_log_position: gauge('Position of the newest event in the event log'),
   sealgate_log_writable: gauge('Whether changes can be recorded'),
@@ -73,7 +81,10 @@ const GATEWAY_METRICS = {
 } satisfies Record<string, Metric>;
 
 const CLUSTER_METRICS = {
-  sealgate_cluster_condition: gauge('1 for the condition that `/readyz` reports as `mode`', 'condition'),
+  sealgate_cluster_condition: gauge(
+    'In a cluster, 1 for the condition that `/readyz` reports as `mode`',
+    'condition',
+  ),
   sealgate_cluster_generation: gauge('Increases with each recovery from a lost majority'),
   sealgate_cluster_member_up: gauge('Whether a member is up', 'member', 'role'),
   sealgate_cluster_member_behind_events: gauge('Number of events by which a member is behind', 'member'),
@@ -82,7 +93,10 @@ const CLUSTER_METRICS = {
     'member',
   ),
   sealgate_cluster_offline_changes: gauge('Changes made without a majority that only this gateway has'),
-  sealgate_spool_copies: gauge('Second copies of accepted messages', 'state'),
+  sealgate_spool_copies: gauge(
+    'Messages with a second copy (`mirrored`) or without (`unmirrored`), copies `held` for other gateways, and counts of takeovers and duplicates',
+    'state',
+  ),
 } satisfies Record<string, Metric>;
 
 const WEBMAIL_METRICS = {
