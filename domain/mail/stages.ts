@@ -184,6 +184,8 @@ export interface OutgoingNotice {
   readonly chunks: readonly Uint8Array[];
   /** A delivery report quotes the sender's own message instead of this one, which the sender has never seen. */
   readonly reportQuotesOriginal?: true;
+  /** It is the email of the rule's method, which `send.tlsFallbackIgnoresPolicy` covers. An invitation is not. */
+  readonly replacesMessage?: true;
   /** The recipients who cannot open the message without a password in this notice. */
   readonly passwordRecipients?: readonly string[];
   /** It has no password or other news, so it is not kept if it cannot be delivered. */

@@ -113,7 +113,16 @@ function buildMailboxEntries(
       : copy;
   // The notification has a fixed index, so that a gateway that rebuilds only some copies knows whether it was sent.
   const followedBy = notification
-    ? [withProof(buildNoticeEntry(message, { ...notification, reportQuotesOriginal: true }, 0, ports))]
+    ? [
+        withProof(
+          buildNoticeEntry(
+            message,
+            { ...notification, reportQuotesOriginal: true, replacesMessage: true },
+            0,
+            ports,
+          ),
+        ),
+      ]
     : undefined;
   const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
   // `send` does the same when one server accepts the message, but it knows only its own deliveries.

@@ -34,7 +34,11 @@ export function buildNoticeEntry(
       ...buildQueueHeader(message, queueId, envelope, zone, kind),
       reportsOn: standsForOriginal ? encodeReportedFields(message) : undefined,
       ignoresTlsDemands:
-        (standsForOriginal && isAfterTlsFailure && ignoresTlsPolicy(message, ports)) || undefined,
+        (standsForOriginal &&
+          notice.replacesMessage &&
+          isAfterTlsFailure &&
+          ignoresTlsPolicy(message, ports)) ||
+        undefined,
       isDispensable: notice.isDispensable,
       forwarding: notice.forwarding,
       route: ownCopy?.route,
