@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
+import { isAnySender } from '#domain/partners/pdf/pdf-pair.ts';
 import { EMPTY_TEMPLATE, templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
@@ -50,7 +51,7 @@ export const pdfRouter = router({
     dangerous: true,
     sensitiveAction: defineExposure<z.infer<typeof pairSchema>>('access-external-account', {
       getAffectedUsers: ({ sender, recipient }) => [
-        { to: sender === '*' ? recipient : sender, kind: 'passwordShown', params: { recipient } },
+        { to: isAnySender(sender) ? recipient : sender, kind: 'passwordShown', params: { recipient } },
       ],
     }),
     expensive: true,
