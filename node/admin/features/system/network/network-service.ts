@@ -13,6 +13,7 @@ import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { createNetworkClient, type NetworkDaemon, type Trials } from '#node/host/network/network-port.ts';
 import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { parseHost } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
 
@@ -44,7 +45,9 @@ function findSettingWithAddress(
   address: string,
   path: readonly string[] = [],
 ): string | null {
-  if (value === address && /address$|^advertise$/i.test(path.at(-1) ?? '')) return path.join('.');
+  const isAddressSetting =
+    typeof value === 'string' && /address6?$|^advertise|^linkHost$/i.test(path.at(-1) ?? '');
+  if (isAddressSetting && parseHost(value)?.host === address) return path.join('.');
   if (typeof value !== 'object' || value === null) return null;
   const paths = Object.entries(value).map(([key, part]) =>
     findSettingWithAddress(part, address, [...path, key]),

@@ -163,24 +163,32 @@ describe('a host', () => {
     );
   });
 
-  it('refuses to remove an address on which it accepts mail', async () => {
+  it('refuses to remove an address on which it accepts mail, or at which the cluster reaches it', async () => {
     const { parts } = gateway;
-    const link = { name: 'lan0', dhcp: false, addresses: ['192.0.2.10/24'], routes: [] };
+    const { receive, cluster } = parts.settings;
+    const address = '192.0.2.10';
+    const link = { name: 'lan0', dhcp: false, addresses: [`${address}/24`], routes: [] };
     const daemon = {
       state: async () => ({ interfaces: [{ ...link, given: [] }] }),
     } as unknown as NetworkDaemon;
-    const listeners = parts.settings.receive.listeners.map((listener) => ({
-      ...listener,
-      address: '192.0.2.10',
-    }));
-    const network = networkService(
-      { ...parts, settings: { ...parts.settings, receive: { ...parts.settings.receive, listeners } } },
-      daemon,
-    );
+    const uses = {
+      'receive.listeners.0.address': {
+        receive: { ...receive, listeners: [{ ...receive.listeners[0], address }] },
+      },
+      'cluster.peer.advertise': {
+        cluster: { ...cluster, peer: { ...cluster.peer, advertise: `${address}:2528` } },
+      },
+      'cluster.etcd.advertiseHost': {
+        cluster: { ...cluster, etcd: { ...cluster.etcd, advertiseHost: address } },
+      },
+    };
     const change = { interfaces: [{ ...link, addresses: ['192.0.2.11/24'] }] };
-    await assert.rejects(
-      network.beginTrial({ change, seconds: 60 }, gateway.asActor('nina')),
-      /receive\.listeners\.0\.address refers to 192\.0\.2\.10/,
-    );
+    for (const [setting, section] of Object.entries(uses)) {
+      const network = networkService({ ...parts, settings: { ...parts.settings, ...section } }, daemon);
+      await assert.rejects(
+        network.beginTrial({ change, seconds: 60 }, gateway.asActor('nina')),
+        new RegExp(`${setting} refers to ${address}`),
+      );
+    }
   });
 });
