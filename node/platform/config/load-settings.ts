@@ -11,10 +11,11 @@ import { join, resolve } from 'node:path';
 import type { ZodError } from 'zod';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
+import { isLoopback } from './address-syntax.ts';
 import { isShareable } from './declared-settings.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { mergeShared, withCredentials } from './merge-shared.ts';
-import { findOpenRelay } from './open-relay-guard.ts';
+import { findOpenRelay, trustsAnyClient } from './open-relay-guard.ts';
 import { readConfigText } from './read-config-text.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
@@ -93,6 +94,14 @@ function parseSettings(
     place: `${name}:${line}`,
     problem: `${key}: ${message}`,
   }));
+  // A firewall may protect such a listener, so it does not prevent the start.
+  for (const [index, listener] of settings.receive.listeners.entries())
+    if (trustsAnyClient(listener) && !isLoopback(listener.address))
+      warnings.push({
+        place: formatLocation(['receive', 'listeners', index]),
+        problem:
+          'anyone who can reach this inside listener can send mail in your name: list your mail servers in its peers',
+      });
   return {
     ...resolveWebmailSection(settings),
     ignored,

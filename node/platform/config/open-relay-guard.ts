@@ -10,6 +10,10 @@ import type { Settings } from './settings.ts';
 /** The environment variable with those addresses, separated by spaces. The container's entry point sets it. */
 export const UNTRUSTED_ADDRESSES_ENV = 'SEALGATE_NEVER_INSIDE';
 
+/** Whether it is an inside listener that takes mail from every address. */
+export const trustsAnyClient = ({ zone, peers }: Settings['receive']['listeners'][number]): boolean =>
+  zone === 'inside' && (peers.length === 0 || peers.some((peer) => /\/0+$/.test(peer)));
+
 /** Returns the first listener that treats one of them as inside, with an error message, or null. */
 export function findOpenRelay({ receive }: Settings): { index: number; problem: string } | null {
   const addresses = (process.env[UNTRUSTED_ADDRESSES_ENV] ?? '').split(' ').filter((entry) => entry !== '');

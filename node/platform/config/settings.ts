@@ -357,6 +357,6 @@ export type Settings = z.infer<typeof settingsSchema> & {
   /** Demo mode runs built-in webmail on loopback, because there is no `webmail` section. */
   readonly hasDemoWebmail?: true;
   readonly ignored?: readonly SettingFinding[];
-  /** Numbers that are in effect as written, but were probably meant differently. */
+  /** Values that are in effect as written, but were probably meant differently. */
   readonly warnings?: readonly SettingFinding[];
 };

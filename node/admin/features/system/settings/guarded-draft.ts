@@ -19,6 +19,7 @@ import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import { mergeShared } from '#node/platform/config/merge-shared.ts';
+import { trustsAnyClient } from '#node/platform/config/open-relay-guard.ts';
 import { passwordTarget } from '#node/platform/config/password-target.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
@@ -72,10 +73,7 @@ function findListenerProblem(before: Settings, after: Settings): string | null {
   const openedSubmission = addedItems([before.receive.submission], [submission]).filter(isReachable);
   if (after.tryOut && reachable.length + openedSubmission.length > 0)
     return 'receive: demo mode delivers nothing, so mail from other hosts would be lost. End demo mode first, under Setup';
-  const openRelay = reachable.find(
-    ({ zone, peers }) =>
-      zone === 'inside' && (peers.length === 0 || peers.some((peer) => /\/0+$/.test(peer))),
-  );
+  const openRelay = reachable.find(trustsAnyClient);
   return openRelay
     ? `receive.listeners: anyone could send mail in your name through "${openRelay.name}". List your mail servers in its peers`
     : null;

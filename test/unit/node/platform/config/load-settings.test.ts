@@ -306,3 +306,21 @@ cluster:
     assert.throws(() => loadSettings(join(folder, 'absent.yaml'), undefined), /no such file/);
   });
 });
+
+it('warns of an inside listener that takes mail from any other machine', () => {
+  const findWarnings = (fields: string): string[] =>
+    load(`receive:\n  listeners:\n    - { name: a, port: 25, ${fields} }\n`).warnings!.map(
+      ({ place }) => place,
+    );
+  for (const peers of ['[]', '[0.0.0.0/0]'])
+    assert.match(
+      findWarnings(`zone: inside, address: 0.0.0.0, peers: ${peers}`).join(),
+      /:3: receive\.listeners/,
+    );
+  for (const fields of [
+    'zone: inside',
+    'zone: inside, address: 0.0.0.0, peers: [192.0.2.1]',
+    'zone: outside, address: 0.0.0.0',
+  ])
+    assert.deepEqual(findWarnings(fields), [], fields);
+});
