@@ -17,6 +17,7 @@ const PLACEHOLDER_NAMES: Readonly<Record<string, string>> = {
   problem: 'CAUSE',
   day: 'DATE',
   what: 'NAME',
+  url: 'ADDRESS',
   first: 'NAME',
   dead: 'NAMES',
   suspects: 'NAMES',
@@ -44,7 +45,10 @@ function formatCommand(command: string | undefined): string {
   return fillPlaceholders(command)
     .split('. ')
     .map((hint) =>
-      hint.replace(/: (.+)/, (_, commands: string) => `: \`${commands.replace(', then ', '`, then `')}\`.`),
+      hint.replace(
+        /: (.+)/,
+        (_, commands: string) => `: \`${commands.replace(/, then |(?<!\() or /g, '`$&`')}\`.`,
+      ),
     )
     .join(' ');
 }

@@ -39,7 +39,7 @@ const WITHOUT_ADMIN_UI: Exceptions = {
 
 const WITHOUT_PROCEDURE: Exceptions = {
   'it reads files of this machine, and works while the gateway is stopped':
-    'config check, routes list, api describe, audit verify, audit verify-delivery, audit verify-erasure, audit verify-report, restore',
+    'config check, config describe, routes list, api describe, audit verify, audit verify-delivery, audit verify-erasure, audit verify-report, restore',
   'it applies a file that was edited on this machine, which must work while the admin UI is broken':
     'config reload',
   'it reads the event log itself, so that an auditor need not trust the admin UI':
