@@ -167,6 +167,10 @@ const formatRatioRange = ({ ratio, ratioMin, ratioMax }: StoredResult): string =
 const formatValue = (result: StoredResult): string =>
   `${result.value} ${result.unit}${result.min === '' ? '' : ` (${formatValueRange(result)})`}`;
 
+/** The median is not rounded, so that the README gives the same value as the tables. */
+const formatRate = (result: StoredResult): string =>
+  `${result.value} S/MIME messages a second (${formatValueRange(result)})`;
+
 function formatTable(find: FindResult, figures: readonly Figure[]): string {
   const hasBaselines = figures.some(({ baseline }) => baseline !== undefined);
   const head = ['Result', 'Sealgate', ...(hasBaselines ? ['For comparison'] : []), 'Benchmark'];
@@ -196,10 +200,10 @@ function formatBlocks(find: FindResult): Record<string, string> {
   const mixed = find(SINGLE_GATEWAY);
   const memory = `A gateway's own processes use up to ${formatValue(find(PEAK_MEMORY))} of memory under full load.`;
   const headline = [
-    `- A gateway signs and encrypts ${formatValueRange(mixed)} S/MIME messages a second in a mix of sizes from 20 KB to 20 MB.`,
-    `  That is ${formatRatioRange(mixed)} times the rate of ${BASELINE_NAME}.`,
-    `- With letters of 20 KB, it handles ${formatValueRange(find(SMALL_MESSAGES))} messages a second.`,
-    `- ${memory}`,
+    `- A gateway signs and encrypts ${formatRate(mixed)} in a mix of sizes that averages 0.5 MB.`,
+    `  That is ${mixed.ratio} times (${formatRatioRange(mixed)}) the rate of ${BASELINE_NAME}.`,
+    `- With messages of 20 KB, it signs and encrypts ${formatRate(find(SMALL_MESSAGES))}.`,
+    `- ${memory} [Sizing](docs/operations/sizing.md) says what machine to buy.`,
   ].join('\n');
   const tables = Object.entries(TABLES).map(([name, figures]) => [name, formatTable(find, figures)]);
   const published = Object.values(TABLES).flatMap((figures) => figures.map(({ measure }) => find(measure)));
