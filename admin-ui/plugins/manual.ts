@@ -84,6 +84,15 @@ function uniqueAnchor(text: string, earlier: readonly Heading[]): string {
   return id;
 }
 
+/** Gives each cell its column's heading, which narrow screens show beside it. */
+function labelCells(tableHtml: string, header: readonly { readonly text: string }[]): string {
+  let index = 0;
+  return tableHtml.replace(/<td\b/g, (tag) => {
+    const heading = header[index++ % header.length]?.text.replace(/\]\([^)]*\)|[`*[]/g, '');
+    return heading ? `${tag} data-column="${escapeHtml(heading)}"` : tag;
+  });
+}
+
 /** The renderer appends each heading to `headings`. `resolveUrl` returns null for a target outside the manual. */
 function createRenderer(resolveUrl: (href: string) => string | null, headings: Heading[]): Marked {
   return new Marked({
@@ -110,7 +119,8 @@ function createRenderer(resolveUrl: (href: string) => string | null, headings: H
       // Scrollable regions must be focusable for keyboard users.
       code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,
       table(token) {
-        return `<div class="table" tabindex="0">${Renderer.prototype.table.call(this, token)}</div>\n`;
+        const html = labelCells(Renderer.prototype.table.call(this, token), token.header);
+        return `<div class="table" tabindex="0">${html}</div>\n`;
       },
     },
   });

@@ -43,6 +43,7 @@ const SYNONYMS = new Map([
   ['blocklist', 'connection rules'],
   ['whitelist', 'connection rules'],
   ['ndr', 'bounce'],
+  ['rollback', 'downgrade'],
   ['ha', 'highly available'],
   ['smime', 's/mime'],
   ['pgp', 'openpgp'],

@@ -40,6 +40,7 @@ it('finds the right page for words and questions that administrators type', () =
     ['smarthost', 'guides/mail-flow'],
     ['organization', 'guides/organisations'],
     ['quarantene', 'guides/operating'],
+    ['rollback upgrade', 'operations/upgrade'],
     ['takeoverAfterMs', 'reference/configuration'],
     ['signature NOT valid', 'operations/troubleshooting'],
     ['How do I recall a message?', 'guides/webmail'],
