@@ -228,6 +228,9 @@ describe('the mail flow forms', () => {
     }
     await page.goto(`${gateway.webUrl}/system/settings?open=send.lifetimeMs`);
     assert.equal(await field('Value').inputValue(), '2d');
+    await page.goto(`${gateway.webUrl}/system/settings?open=portal`);
+    await page.getByText('Keys of this setting').click();
+    await page.getByText('The maximum number of attachments per reply.').waitFor();
   });
 
   it('have a command-line equivalent that replaces the password of the smart host', async () => {

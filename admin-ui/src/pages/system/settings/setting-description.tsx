@@ -1,10 +1,8 @@
 /** The description of a setting and of its keys. The manual and `sealgate config describe` show the same texts. */
-import { Code, Spoiler, Stack } from '@mantine/core';
+import { Code, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { BodyText, Caption } from '#ui/components/text.tsx';
 import { fieldDescriptions, settingDescription } from './setting-texts.ts';
-
-const COLLAPSED_HEIGHT = 120;
 
 /** Shows the parts between backticks as code. */
 const withCode = (text: string) =>
@@ -20,20 +18,16 @@ export function SettingDescription({ name }: { name: string }) {
         <Code>{name}</Code> {withCode(settingDescription(t, name))}
       </BodyText>
       {fields.length > 0 && (
-        <Spoiler
-          maxHeight={COLLAPSED_HEIGHT}
-          showLabel={t('settings.allKeys')}
-          hideLabel={t('settings.fewerKeys')}
-          fz="sm"
-        >
-          <Stack gap={4}>
+        <details className="sg-details">
+          <summary>{t('settings.keys')}</summary>
+          <Stack gap={4} mt="xs">
             {fields.map(({ field, text }) => (
               <Caption key={field}>
                 <Code>{field}</Code> {withCode(text)}
               </Caption>
             ))}
           </Stack>
-        </Spoiler>
+        </details>
       )}
     </>
   );

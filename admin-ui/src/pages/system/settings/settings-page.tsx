@@ -3,6 +3,7 @@
  * change. A setting's `keeper` is the role that may change it.
  */
 
+import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
@@ -81,6 +82,7 @@ function useColumns({ pending, isMember }: SettingsState): Column<SettingsEntry>
     {
       label: t('settings.source'),
       value: ({ source }) => (isMember || source !== 'file' ? scopeName(source) : 'sealgate.yaml'),
+      fit: 'words',
       filter: true,
     },
     {
@@ -180,8 +182,10 @@ function ReadOnlyDialog({ entry, state: { isWritable, file }, onClose }: ReadOnl
   const indentedValue = (entry.value || t('settings.none')).replace(/^/gm, '  ');
   return (
     <Dialog opened title={settingLabel(t, entry.name)} size="lg" onClose={onClose}>
-      <SettingDescription name={entry.name} />
-      {(entry.keeper === null || !isWritable) && <BodyText>{t('settings.editFile', { file })}</BodyText>}
+      <Stack gap="sm">
+        <SettingDescription name={entry.name} />
+        {(entry.keeper === null || !isWritable) && <BodyText>{t('settings.editFile', { file })}</BodyText>}
+      </Stack>
       <pre className="sg-source">{`${entry.name}:\n${indentedValue}`}</pre>
     </Dialog>
   );

@@ -19,6 +19,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 describe('a usage error exits with 2 and shows the correct usage', () => {
   for (const [args, text] of [
     [['no-such-word'], /unknown command 'no-such-word'/],
+    [['config', 'describe', 'webm'], /webm: there is no such setting/],
     [['queue', 'eat'], /unknown command 'eat'/],
     [['stop'], /unknown command 'stop'\n.*systemctl stop sealgate\n.*sealgate system run-level stopped/],
     [['restart'], /unknown command 'restart'\n.*systemctl restart sealgate\n.*sealgate system restart/],
@@ -187,6 +188,16 @@ describe('the program', () => {
     assert.equal(result.status, 0);
     for (const word of ['start', 'certs crl', 'queue release', 'audit diff', 'policy explain', 'domains add'])
       assert.match(result.stdout, new RegExp(`sealgate ${word}`));
+  });
+  it('describes a section of the settings without a gateway', () => {
+    const { status, stdout } = run('config', 'describe', 'health', '--data', folder);
+    assert.equal(status, 0);
+    assert.deepEqual(stdout.match(/^\S.*/gm), [
+      'health',
+      'health.address (default: 127.0.0.1)',
+      'health.port (default: 8081)',
+    ]);
+    assert.match(stdout, /^ {2}The port to listen on\.$/m);
   });
   it('has every command that docs/ mentions', () => {
     const helpLines = run('help').stdout.split('\n');
