@@ -17,6 +17,7 @@ const PLACEHOLDER_NAMES: Readonly<Record<string, string>> = {
   problem: 'CAUSE',
   day: 'DATE',
   what: 'NAME',
+  process: 'NAME',
   url: 'ADDRESS',
   first: 'NAME',
   dead: 'NAMES',
