@@ -10,6 +10,7 @@ const LINKED_ONLY = [
   '/password',
   '/mails/held',
   '/mail-flow',
+  '/mail-flow/door',
   '/mail-flow/queue',
   '/system',
   '/certificates/recovery',
