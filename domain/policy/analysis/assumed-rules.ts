@@ -109,5 +109,4 @@ export const findOpenRules = (
 export const withOpenRule = ({ ordinary, asking }: AssumedRules, rule: CompiledRule): CompiledRuleSet => ({
   ...(asking ?? ordinary),
   rules: ordinary.rules.with(rule.position, rule),
-  testsRequests: ordinary.testsRequests || rule.requests.length > 0,
 });

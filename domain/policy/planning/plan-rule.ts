@@ -20,7 +20,8 @@ import { bounceOrQuarantine, type Copy, type RecipientPlan } from './plan.ts';
 import { type PassResult, planPass } from './plan-pass.ts';
 import { isEncrypted } from './protection-order.ts';
 
-export function planFirstMatch(context: PlanContext): RecipientPlan {
+/** `firstMatch` saves choosing the rule again. */
+export function planFirstMatch(context: PlanContext, firstMatch?: CompiledRule | null): RecipientPlan {
   const { ruleSet, mail, recipient, overrides } = context;
   const withoutRule = (end: RecipientPlan['end'], reasons: Reason[]): RecipientPlan => ({
     recipient: recipient.address,
@@ -34,7 +35,7 @@ export function planFirstMatch(context: PlanContext): RecipientPlan {
       explainDirection(context),
       reason('step.relayDenied'),
     ]);
-  const chosen = chooseRule(ruleSet, mail, recipient, overrides);
+  const chosen = firstMatch !== undefined ? firstMatch : chooseRule(ruleSet, mail, recipient, overrides);
   if (chosen) return planRule(chosen, context);
   // An operator who released the message wanted it delivered, but no rule says how. It is neither sent unencrypted nor bounced.
   const end: RecipientPlan['end'] =

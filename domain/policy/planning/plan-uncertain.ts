@@ -9,10 +9,10 @@
 
 import { hasUnknownFiles } from '../conditions/attachment-condition.ts';
 import { getUserFacts } from '../conditions/directory-conditions.ts';
-import type { PendingDirectoryLookup } from '../facts.ts';
+import { getDirection, type PendingDirectoryLookup } from '../facts.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { formatReason, type Reason, reason } from '../reasons.ts';
-import { type CandidateRules, findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
+import { type CandidateRules, findCandidateRules, findDecidingRule } from '../rules/candidate-rules.ts';
 import type { CompiledRule } from '../rules/compile.ts';
 import type { PlanContext } from './context.ts';
 import { planEffectKey, type RecipientPlan, withReasons } from './plan.ts';
@@ -32,7 +32,9 @@ interface Disagreement {
 /** The plan that the rule set gives for one variant of the facts. */
 export function planByRules(context: PlanContext): RecipientPlan {
   const { ruleSet, mail, recipient, overrides } = context;
-  if (firstMatchDecides(ruleSet, mail, recipient, overrides)) return planFirstMatch(context);
+  if (getDirection(mail.zone, recipient.isOurs) === 'relay') return planFirstMatch(context); // No rule applies.
+  const deciding = findDecidingRule(ruleSet, mail, recipient, overrides);
+  if (deciding !== 'undecided') return planFirstMatch(context, deciding);
   const candidates = findCandidateRules(ruleSet, mail, recipient, overrides);
   const { rules, hasDefiniteMatch, unknownParties, undecidedSearches } = candidates;
   const [pendingLookup] = [...unknownParties].flatMap(

@@ -32,16 +32,19 @@ export interface CandidateRules {
   readonly undecidedSearches: readonly ContentSearch[];
 }
 
-/** True for nearly all messages, unless rules test content. Otherwise the decision needs `findCandidateRules`. */
-export function firstMatchDecides(
+/**
+ * The first matching rule, or null if there is none. That decides for nearly all messages, unless rules test content.
+ * Returns `undecided` if the decision needs `findCandidateRules`.
+ */
+export function findDecidingRule(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-): boolean {
-  if (hasUnknownFacts(ruleSet, mail, recipient)) return false;
-  const first = ruleSet.testsRequests && chooseRule(ruleSet, mail, recipient, overriddenRules);
-  return !first || !isRequestedByMessage(first, mail, recipient);
+): CompiledRule | null | 'undecided' {
+  if (hasUnknownFacts(ruleSet, mail, recipient)) return 'undecided';
+  const first = chooseRule(ruleSet, mail, recipient, overriddenRules);
+  return first && isRequestedByMessage(first, mail, recipient) ? 'undecided' : first;
 }
 
 /** Whether the message asks for the rule's protection, for example with a subject command. */

@@ -52,8 +52,6 @@ export interface CompiledRuleSet {
   readonly exemptions: readonly CompiledExemption[];
   /** Whether one of `rules` has a condition on content. */
   readonly testsContent: boolean;
-  /** Whether one of `rules` has `requests`. */
-  readonly testsRequests: boolean;
   /** Whether one of `rules` has the condition `protectedConversation`. */
   readonly testsConversation: boolean;
   /** The `proof` actions of `rules`, by rule name. */
@@ -86,7 +84,6 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
     questions,
     correspondentRules: others.filter(({ rule }) => testsCorrespondent(rule)),
     exemptions: others.flatMap((rule) => (rule.rule.monitor ? [] : compileExemptions(rule, definitions))),
-    testsRequests: rules.some(({ requests }) => requests.length > 0),
     proofActions: new Map(rules.map(({ rule }) => [rule.name, findActions(rule.passes, 'proof')])),
     isConversationException,
     testsConversation: rules.some(({ rule }) => testsConversation(rule)),

@@ -1,8 +1,7 @@
 /** Addresses that a rule names besides the recipients: forwarding targets, alert recipients and the targets of diversions. Pure. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
-import { findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
-import { chooseRule } from '../rules/choose-rule.ts';
+import { findCandidateRules, findDecidingRule } from '../rules/candidate-rules.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import { isEnabled, type Rule } from '../rules/rule.ts';
 import { deliversToRecipient } from '../rules/rule-actions.ts';
@@ -25,9 +24,11 @@ export function referencedAddresses(
   overriddenRules: readonly string[],
   kinds: readonly ('forward' | 'alert' | 'diversion')[] = ['forward', 'alert', 'diversion'],
 ): string[] {
-  const rules = firstMatchDecides(ruleSet, mail, recipient, overriddenRules)
-    ? [chooseRule(ruleSet, mail, recipient, overriddenRules)]
-    : findCandidateRules(ruleSet, mail, recipient, overriddenRules).rules;
+  const deciding = findDecidingRule(ruleSet, mail, recipient, overriddenRules);
+  const rules =
+    deciding === 'undecided'
+      ? findCandidateRules(ruleSet, mail, recipient, overriddenRules).rules
+      : [deciding];
   const applicable = rules.flatMap((compiled) => compiled?.rule ?? []);
   const byActions = applicable
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.actions))
