@@ -4,7 +4,7 @@
  * LevelDB verifies its write-ahead log at open and silently drops bad records, and does not verify table blocks when
  * reading. Callers must verify everything they read.
  */
-import { ClassicLevel } from 'classic-level';
+import { ClassicLevel, type Iterator } from 'classic-level';
 import { LogError } from './event-log.ts';
 
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024; // LevelDB's default. Keeps crash recovery under a second.
@@ -13,6 +13,7 @@ export const UNFLUSHED_BYTES = 2 * WRITE_BUFFER_BYTES;
 const READ_BYTES = 1024 * 1024; // Limit of one range read, enough for 1,000 typical events.
 /** Up to this many keys, a synchronous lookup in the in-memory filters is faster than waking the thread pool. */
 const SYNC_LOOKUP_KEYS_MAX = 4;
+const KEPT_ENTRIES_MAX = 16;
 
 const NO_KEY = Buffer.alloc(0);
 /**
@@ -57,14 +58,8 @@ export class LevelDatabase {
 
   /** Up to `limit` entries of a range, in order. Returns fewer if they are large. */
   entries(range: KeyRange, limit: number, { reverse = false } = {}): Promise<[Buffer, Buffer][]> {
-    return this.#read(async (db) => {
-      const iterator = db.iterator({ ...range, reverse, limit, highWaterMarkBytes: READ_BYTES });
-      try {
-        return await iterator.nextv(limit);
-      } finally {
-        await iterator.close();
-      }
-    });
+    const options = { ...range, reverse, highWaterMarkBytes: READ_BYTES };
+    return this.#read((db) => readOnce(db.iterator(options), range, limit));
   }
 
   async lastEntry(range: KeyRange): Promise<[Buffer, Buffer] | undefined> {
@@ -72,16 +67,10 @@ export class LevelDatabase {
   }
 
   /** Like `entries`, without the keys. */
-  values(range: KeyRange, limit: number): Promise<Buffer[]> {
-    return this.#read(async (db) => {
-      const options = { keys: false, keyEncoding: UNREAD_KEYS, highWaterMarkBytes: READ_BYTES };
-      const iterator = db.iterator({ ...range, limit, ...options });
-      try {
-        return (await iterator.nextv(limit)).map(([, value]) => value);
-      } finally {
-        await iterator.close();
-      }
-    });
+  async values(range: KeyRange, limit: number): Promise<Buffer[]> {
+    const options = { ...range, keys: false, keyEncoding: UNREAD_KEYS, highWaterMarkBytes: READ_BYTES };
+    const entries = await this.#read((db) => readOnce(db.iterator(options), range, limit));
+    return entries.map(([, value]) => value);
   }
 
   /** A range in chunks. No iterator stays open between them, so writes may intervene and a reopen does no harm. */
@@ -160,6 +149,27 @@ export class LevelDatabase {
         this.#onReadersDone = null;
       }
     }
+  }
+}
+
+/**
+ * The binding keeps its own copy of an iterator's last result until the iterator is garbage-collected, and V8 does not
+ * know that memory. Reading one more entry replaces a large copy.
+ */
+async function readOnce(
+  iterator: Iterator<Level, Buffer, Buffer>,
+  range: KeyRange,
+  limit: number,
+): Promise<[Buffer, Buffer][]> {
+  try {
+    const entries = limit > 0 ? await iterator.nextv(limit) : [];
+    if (entries.length > KEPT_ENTRIES_MAX) {
+      iterator.seek(range.gte);
+      await iterator.nextv(1);
+    }
+    return entries;
+  } finally {
+    await iterator.close();
   }
 }
 
