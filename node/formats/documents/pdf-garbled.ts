@@ -47,7 +47,7 @@ export function isGarbled(runs: readonly TextRun[]): boolean {
   const fonts = runsByFont
     .map(joinVisible)
     .filter(({ length }) => length >= fontCharactersMin && length < page.length)
-    .filter((text) => new Set(text).size >= ALPHABET_MIN);
+    .filter((text) => hasAlphabet(text, ALPHABET_MIN));
   return [page, ...fonts].some(isGlyphNumbers) || runsByFont.some(hasGarbledPhrases);
 }
 
@@ -61,16 +61,25 @@ function hasGarbledPhrases(runs: readonly TextRun[]): boolean {
   return (
     (controls >= CONTROL_CHARACTERS_MIN && controls * CHARACTERS_PER_CONTROL > text.length) ||
     isNumberedByFirstUse(text) ||
-    (new Set(text).size >= ALPHABET_MIN && isGlyphNumbers(text))
+    (hasAlphabet(text, ALPHABET_MIN) && isGlyphNumbers(text))
   );
 }
 
+/** Whether the text has at least this many different characters. */
+function hasAlphabet(text: string, sizeMin: number): boolean {
+  const alphabet = new Set<string>();
+  for (const character of text) if (alphabet.add(character).size >= sizeMin) return true;
+  return false;
+}
+
 const isPhrase = (text: string): boolean =>
-  text.length >= PHRASE_CHARACTERS_MIN && new Set(text).size >= PHRASE_ALPHABET_MIN;
+  text.length >= PHRASE_CHARACTERS_MIN && hasAlphabet(text, PHRASE_ALPHABET_MIN);
 
 /** As in `!"#$"%&`. A table of characters continues without a repetition. */
 const isNumberedByFirstUse = (text: string): boolean =>
-  [...new Set(text)].join('').startsWith('!"#$%') && !text.startsWith('!"#$%&\'()*+,-./');
+  text.startsWith('!') &&
+  [...new Set(text)].join('').startsWith('!"#$%') &&
+  !text.startsWith('!"#$%&\'()*+,-./');
 
 const joinVisible = (runs: readonly TextRun[]): string =>
   runs.map(({ text }) => text.replace(/\s+/g, '')).join('');

@@ -129,6 +129,7 @@ function placeRun({ x, y, angle, width, size }: TextRun, pageMatrix: Matrix): Bo
 
 /** Returns the box around each group of pictures that touch. */
 function joinPictures(pictures: readonly Box[], page: Box): Box[] {
+  if (pictures.length === 0) return [];
   const toColumn = (x: number): number => Math.round((x / page.right) * GRID_SIDE);
   const toRow = (y: number): number => Math.round((y / page.bottom) * GRID_SIDE);
   // An empty cell at the end of each row keeps it apart from the next.

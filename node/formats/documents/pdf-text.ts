@@ -2,6 +2,7 @@
 import type { PDFDocumentProxy } from 'unpdf/pdfjs';
 import { Lock } from '#domain/kernel/lock.ts';
 import { readDrawing } from './pdf-drawing.ts';
+import { withoutGlyphOutlines } from './pdf-fonts.ts';
 import { isGarbled } from './pdf-garbled.ts';
 import { readSpacedLines } from './pdf-letter-spacing.ts';
 import { PageWriter } from './pdf-page-writer.ts';
@@ -77,6 +78,7 @@ async function withDocument(
     maxImageSize: pixelsMax,
     verbosity: VerbosityLevel.WARNINGS,
     fontExtraProperties: true,
+    ...withoutGlyphOutlines(),
     useWasm: false,
     useSystemFonts: false,
     BinaryDataFactory: class {
