@@ -3,7 +3,8 @@
  *
  * A large message occupies its thread for tens or hundreds of milliseconds at a stretch, so small and large ones do not
  * share a worker. The first worker takes only small messages and the last only large ones, so neither kind can starve.
- * The others take either kind when they are idle.
+ * The others take either kind when they are idle. If there are too few cores for that, the last also takes small messages
+ * while it has no large one.
  */
 
 /** In a fast worker, this many small messages count as one large one. */
@@ -21,6 +22,8 @@ export interface WorkerLoad {
 
 interface PlacementOptions {
   readonly isSmall: boolean;
+  /** The most workers that small messages use. By default, all but the last. */
+  readonly smallWorkersMax?: number;
   /** The limit for large messages, and for all messages in a worker that is not fast. */
   readonly perWorkerMax: number;
   readonly nowMs: number;
@@ -37,7 +40,7 @@ interface PlacementOptions {
  */
 export function chooseWorker(
   workers: readonly (WorkerLoad | null)[],
-  { isSmall, perWorkerMax, nowMs }: PlacementOptions,
+  { isSmall, smallWorkersMax = workers.length - 1, perWorkerMax, nowMs }: PlacementOptions,
 ): number | null {
   const isFast = (worker?: WorkerLoad | null): boolean =>
     worker?.large === 0 && nowMs - worker.lastFastJobAtMs < RECENT_MS;
@@ -59,8 +62,10 @@ export function chooseWorker(
   }
 
   const indices = [...workers.keys()];
-  if (!isSmall) return leastLoaded(indices.filter((index) => index > 0 && !workers[index]?.small).reverse());
-  const allowed = indices.slice(0, -1);
+  const takesLarge = (index: number): boolean =>
+    index === workers.length - 1 || (index > 0 && !workers[index]?.small);
+  if (!isSmall) return leastLoaded(indices.filter(takesLarge).reverse());
+  const allowed = indices.slice(0, smallWorkersMax);
   const withoutLarge = allowed.filter((index) => !workers[index]?.large);
   // If those are full and making no progress, waiting for them could take longer than sharing with large messages.
   const isProgressing = withoutLarge.some((index) => isFast(workers[index]));

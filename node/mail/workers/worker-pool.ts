@@ -23,6 +23,8 @@ export interface PoolOptions<J, Port> {
   readonly entry: URL;
   /** The most workers that jobs of one size class use. */
   readonly workers: number;
+  /** Limits the workers of both classes together, though not below two. More would only compile the same code again. */
+  readonly cores?: number;
   /** Concurrent messages per worker. They spend most of their time waiting for fsync and signatures. */
   readonly perWorkerMax: number;
   /** Small jobs do not wait for large ones, which takes one more worker (worker-placement.ts). By default, no job is small. */
@@ -212,7 +214,8 @@ class ThreadPool<J, R, Port> implements WorkerPool<J, R> {
 
   constructor(options: PoolOptions<J, Port>) {
     this.#options = options;
-    this.#shared = new Array(options.workers + 1).fill(null);
+    const { workers, cores = Number.POSITIVE_INFINITY } = options;
+    this.#shared = new Array(Math.min(workers + 1, Math.max(2, cores))).fill(null);
   }
 
   get runningJobs(): number {
@@ -278,9 +281,14 @@ class ThreadPool<J, R, Port> implements WorkerPool<J, R> {
 
   /** Starts the chosen worker if necessary. Returns null if none has room. */
   #chooseShared(size: SizeClass): PoolThread | null {
-    const { perWorkerMax } = this.#options;
+    const { workers: smallWorkersMax, perWorkerMax } = this.#options;
     const isSmall = size === 'small';
-    const index = chooseWorker(this.#shared, { isSmall, perWorkerMax, nowMs: performance.now() });
+    const index = chooseWorker(this.#shared, {
+      isSmall,
+      smallWorkersMax,
+      perWorkerMax,
+      nowMs: performance.now(),
+    });
     if (index === null) return null;
     const thread = this.#shared[index] ?? this.#spawn();
     this.#shared[index] = thread;

@@ -52,3 +52,13 @@ test('a large message does not join small ones, and one worker is reserved for l
   assert.equal(chooseForLarge(slowWorker(8), null), 1);
   assert.equal(chooseForSmall(slowWorker(8), null), null);
 });
+
+test('with only two workers, small messages borrow the last one while it has no large message', () => {
+  const choose = (isSmall: boolean, ...workers: Worker[]) =>
+    chooseWorker(workers, { isSmall, smallWorkersMax: 2, perWorkerMax: 8, nowMs: NOW_MS });
+  assert.equal(choose(true, fastWorker(5), null), 0);
+  assert.equal(choose(true, slowWorker(1), null), 1);
+  assert.equal(choose(true, slowWorker(7), slowWorker(0, 1)), 0);
+  assert.equal(choose(false, slowWorker(0), slowWorker(3)), 1, 'a large message does not wait for them');
+  assert.equal(choose(false, slowWorker(0), slowWorker(0, 8)), null);
+});
