@@ -155,6 +155,8 @@ export const isMarkup = (type: string): boolean => /^text\/html$|[/+]xml$/.test(
 
 export const isPicture = (type: string): boolean => /^image\/(?!svg)/.test(type);
 
+export const isRecording = (type: string): boolean => /^(?:audio|video)\//.test(type);
+
 export const isCiphertext = (type: string): boolean =>
   /^application\/(?:pgp-encrypted|pkcs7-mime|x-(?:age-encryption|encrypted|microsoft-rpmsg-message))$/.test(
     type,

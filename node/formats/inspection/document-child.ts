@@ -4,6 +4,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { sandboxNodeFlags } from '#node/platform/config/permission-arguments.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
+import { backgroundThreadsOption } from '#node/platform/runtime/background-threads.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
 import type { DocumentRequest, DocumentResult } from './port.ts';
 import { preferForOomKill, readResidentMb, startCpuClock } from './process-usage.ts';
@@ -39,6 +41,7 @@ function spawnConfined({ program, prefix, memoryMb }: ChildOptions): ChildProces
     process.execPath,
     `--max-old-space-size=${memoryMb}`,
     '--max-semi-space-size=8',
+    backgroundThreadsOption(),
     '--disallow-code-generation-from-strings',
     '--no-warnings',
     ...sandboxNodeFlags(),
@@ -105,7 +108,8 @@ export class DocumentChild {
   /** One request at a time. Never rejects. */
   async read(request: DocumentRequest): Promise<{ result: DocumentResult | ExitReason; cpuTimeMs: number }> {
     if (this.#exitReason) return { result: this.#exitReason, cpuTimeMs: 0 };
-    this.#child.stdin?.write(encodeFrame(request));
+    const frame = encodeFrame(request);
+    this.#child.stdin?.write(frame, () => freeBuffer(frame));
     const { message, cpuTimeMs } = await this.#nextMessage(request.timeoutMs, request.waitMs);
     const result = this.#exitReason ? null : validateResult(message, request);
     if (!result) this.#kill('crash');

@@ -3,6 +3,7 @@
  * to the main thread, because a worker thread may be busy or terminated when a limit has to be enforced.
  */
 
+import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -14,6 +15,7 @@ import {
   type DocumentPort,
   type DocumentRequest,
   type DocumentResponse,
+  READER_BUSY,
   READER_NOT_STARTED,
   readerStarved,
   readerUnavailable,
@@ -23,8 +25,10 @@ import { Tesseract } from './tesseract.ts';
 const PROGRAM = fileURLToPath(new URL('./document-worker.ts', import.meta.url));
 /** Two, so that one slow document does not hold up all others. */
 const PROCESSES_MAX = 2;
+/** With so few cores, a second process adds no speed, but has to compile the same code. It is only used beside a slow document. */
+const FEW_CORES_MAX = 2;
+const SLOW_DOCUMENT_MS = 2000;
 const IDLE_TIMEOUT_MS = 60_000;
-const BUSY_MESSAGE = 'the document reader is busy with other messages';
 
 export interface DocumentProcesses {
   readonly read: DocumentPort;
@@ -35,6 +39,7 @@ export interface DocumentProcesses {
 interface Options extends Partial<Pick<ChildOptions, 'program' | 'memoryMb'>> {
   readonly log?: Log;
   readonly idleMs?: number;
+  readonly cores?: number;
   /** The setting `protect.ocr`. Off by default. */
   readonly ocr?: string | false;
 }
@@ -57,11 +62,13 @@ class ReaderPool {
   readonly #program: string;
   readonly #memoryMb: number;
   readonly #idleMs: number;
+  readonly #hasFewCores: boolean;
   readonly #log: Log | undefined;
   readonly #running = new Set<DocumentChild>();
   readonly #idle = new Map<DocumentChild, NodeJS.Timeout>();
   readonly #waiting = new Set<() => void>();
   #busyCount = 0;
+  #slowCount = 0;
   #isStopped = false;
   #prefix: readonly string[] | undefined;
 
@@ -69,32 +76,64 @@ class ReaderPool {
     program = PROGRAM,
     memoryMb,
     idleMs = IDLE_TIMEOUT_MS,
+    cores = availableParallelism(),
     log,
   }: Options & { readonly memoryMb: number }) {
     this.#program = program;
     this.#memoryMb = memoryMb;
     this.#idleMs = idleMs;
+    this.#hasFewCores = cores <= FEW_CORES_MAX;
     this.#log = log;
   }
 
   async read(request: DocumentRequest): Promise<DocumentResponse> {
-    if (request.isOptional && this.#busyCount > 0) throw readerUnavailable(BUSY_MESSAGE);
+    // Its text would be empty, and pass for clean.
+    if ((request.bytes.buffer as ArrayBuffer).detached)
+      throw new Error('the document was freed before it was read');
+    if (request.isOptional && this.#busyCount > 0) throw readerUnavailable(READER_BUSY);
     const deadlineMs = performance.now() + request.waitMs;
-    if (this.#busyCount < PROCESSES_MAX) this.#busyCount += 1;
+    if (this.#hasFreeSlot()) this.#busyCount += 1;
     else await this.#waitForSlot(request.waitMs);
     try {
       if (this.#isStopped) throw readerUnavailable('the document reader was stopped');
       return await this.#readWith(this.#takeIdle(), request, deadlineMs);
     } finally {
-      const [next] = this.#waiting;
-      if (next) next();
-      else this.#busyCount -= 1;
+      this.#busyCount -= 1;
+      this.#admitWaiting();
     }
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     await Promise.all([...this.#running].map((child) => this.#retire(child)));
+  }
+
+  #hasFreeSlot(): boolean {
+    const isHeldUp = this.#slowCount === this.#busyCount;
+    return this.#busyCount < PROCESSES_MAX && (isHeldUp || !this.#hasFewCores);
+  }
+
+  #admitWaiting(): void {
+    for (const acquire of this.#waiting) {
+      if (!this.#hasFreeSlot()) return;
+      acquire();
+    }
+  }
+
+  /** Lets another request pass if this one turns out to be slow. */
+  async #watchSpeed<T>(reading: Promise<T>): Promise<T> {
+    let isSlow = false;
+    const timer = setTimeout(() => {
+      isSlow = true;
+      this.#slowCount += 1;
+      this.#admitWaiting();
+    }, SLOW_DOCUMENT_MS);
+    try {
+      return await reading;
+    } finally {
+      clearTimeout(timer);
+      if (isSlow) this.#slowCount -= 1;
+    }
   }
 
   async #start(): Promise<DocumentChild> {
@@ -145,7 +184,7 @@ class ReaderPool {
   ): Promise<DocumentResponse> {
     const child = reused ?? (await this.#start());
     const waitMs = Math.max(0, deadlineMs - performance.now());
-    const { result, cpuTimeMs } = await child.read({ ...request, waitMs });
+    const { result, cpuTimeMs } = await this.#watchSpeed(child.read({ ...request, waitMs }));
     if (child.isReusable())
       this.#idle.set(
         child,
@@ -169,12 +208,14 @@ class ReaderPool {
   #waitForSlot(waitMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
+        if (this.#busyCount < PROCESSES_MAX) return acquire(); // A second process is better than a deferral.
         this.#waiting.delete(acquire);
-        reject(readerUnavailable(BUSY_MESSAGE));
+        reject(readerUnavailable(READER_BUSY));
       }, waitMs);
       const acquire = (): void => {
         clearTimeout(timer);
         this.#waiting.delete(acquire);
+        this.#busyCount += 1;
         resolve();
       };
       this.#waiting.add(acquire);

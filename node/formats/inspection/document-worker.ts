@@ -3,9 +3,10 @@
  * file except the program's.
  *
  * Requests are frames on standard input. Results go to descriptor 3, because libraries may print to standard output.
- * It is written as a file: on Node.js 26, a `Socket` would need the network permission.
+ * Both are used as files: on Node.js 26, a `Socket` would need the network permission.
  */
 import { writeFileSync } from 'node:fs';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { asBuffer, latin1Text } from '#domain/formats/mime/text.ts';
 import type { ContentMatcher } from '#domain/policy/content/content-matcher.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
@@ -15,8 +16,9 @@ import { readOutlookThread } from '#node/formats/documents/outlook-thread.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
 import type { PictureSink } from '#node/formats/documents/reader-context.ts';
 import { examinePicture } from '#node/formats/pictures/examine-picture.ts';
-import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
+import { decodeFrame, encodeFrame, readFrameSync } from '#node/platform/ipc/frame.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 import { checkFile } from './check-file.ts';
 import { readArchivedMessage, readFileParts } from './message-parts.ts';
 import { type PackedQuery, unpackQuery } from './packed-query.ts';
@@ -33,6 +35,7 @@ interface TextSink {
   readonly pictures?: PictureSink;
 }
 
+const REQUEST_DESCRIPTOR = 0;
 const RESULT_DESCRIPTOR = 3;
 const CACHED_MATCHERS_MAX = 64;
 
@@ -161,21 +164,13 @@ async function readInto(
 // Loaded now: if it is missing, as during an upgrade, mail must wait rather than count as unreadable.
 await import('unpdf/pdfjs');
 
-const parent = process.stdin;
 const reply = (message: DocumentResult | 'ready'): void =>
   writeFileSync(RESULT_DESCRIPTOR, encodeFrame(message));
 
-/** An exception ends the process, and so does a promise that never settles. The parent reports the document as unreadable. */
-function onRequest(request: unknown): void {
-  parent.unref();
-  void respond(request as DocumentRequest).then((result) => {
-    parent.ref();
-    reply(result);
-  });
-}
-parent.on(
-  'data',
-  createFrameReader(onRequest, () => Number.POSITIVE_INFINITY),
-);
-parent.on('close', () => process.exit(0));
 reply('ready');
+// An exception ends the process, and so does a promise that never settles. The parent reports the document as unreadable.
+for (let frame = readFrameSync(REQUEST_DESCRIPTOR); frame; frame = readFrameSync(REQUEST_DESCRIPTOR)) {
+  reply(await respond(decodeFrame(frame) as DocumentRequest));
+  freeBuffer(frame);
+  await yieldToEventLoop(); // V8 finishes collections, and PDF.js its clean-up, in tasks.
+}

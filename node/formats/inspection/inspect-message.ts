@@ -2,6 +2,7 @@
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Inspection, Place, ScopedQuery, UnreadableCause } from '#domain/policy/content/inspection.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 import { createBudgetedReader } from './document-budget.ts';
 import { createMessageLimits } from './limits.ts';
 import { readMessageParts } from './message-parts.ts';
@@ -78,8 +79,9 @@ class CountingReader implements PartReader {
     return;
   }
 
-  document(bytes: Buffer, depth: number, places: Places, name?: string): Promise<void> {
-    return this.#readConfined({ bytes, isText: false, depth }, places, name);
+  async document(bytes: Buffer, depth: number, places: Places, name?: string): Promise<void> {
+    await this.#readConfined({ bytes, isText: false, depth }, places, name);
+    freeBuffer(bytes);
   }
 
   longText(message: Buffer, depth: number, places: Places): Promise<void> {

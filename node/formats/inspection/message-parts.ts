@@ -9,7 +9,7 @@ import { isDecodable } from '#domain/formats/mime/charset.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
 import { asBuffer, concatChunks } from '#domain/formats/mime/text.ts';
-import { decodedBody, hasUnknownEncoding } from '#domain/formats/mime/transfer.ts';
+import { decodedBody, decodedPrefix, hasUnknownEncoding } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import { toMeeting } from '#domain/formats/tnef/meeting.ts';
@@ -23,7 +23,14 @@ import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { unfoldQuotedFields } from '#node/formats/documents/csv-text.ts';
 import { decodeEmbeddedContent } from '#node/formats/documents/encoded-text.ts';
-import { isMarkup, isPicture, sniffMediaType } from '#node/formats/documents/file-type.ts';
+import {
+  isMarkup,
+  isPicture,
+  isRecording,
+  matchSignature,
+  SIGNATURE_BYTES,
+  sniffMediaType,
+} from '#node/formats/documents/file-type.ts';
 import { writeHtmlText } from '#node/formats/documents/html-text.ts';
 import {
   decodePlainText,
@@ -34,6 +41,7 @@ import {
 } from '#node/formats/documents/plain-text.ts';
 import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
 import { classifyPart, isOpaque, isSignature, type PartRole } from './classify-part.ts';
+import { withDecodingMemory } from './decoding-memory.ts';
 import {
   extractCalendarContent,
   extractEncodedFiles,
@@ -70,8 +78,11 @@ interface Content {
   readonly declaredType?: MimeEntity['contentType'];
 }
 
+/** Rejects with the code `unavailable` if other large messages leave no memory for it in time. */
 export const readMessageParts = (octets: Octets, entity: MimeEntity, reader: PartReader): Promise<void> =>
-  readMessage(octets, entity, createContext(reader, { depth: 0, isAttached: false }));
+  withDecodingMemory(reader.places.has('attachments') ? octets.sizeBytes : 0, () =>
+    readMessage(octets, entity, createContext(reader, { depth: 0, isAttached: false })),
+  );
 
 export const readFileParts = (bytes: Uint8Array, depth: number, reader: PartReader): Promise<void> =>
   readContent(
@@ -126,7 +137,9 @@ async function readEntity(
   const partContext = isDecryptedTextName(name) ? { ...context, isDecryptedText: true } : context;
   const places = role === 'attachment' ? attachmentPlaces(partContext) : possiblePlaces(context);
   if (!isSearched(places, context)) return;
-  const bytes = readBounded(decodedBody(octets, entity));
+  const needsOnlyType = role === 'attachment' && !context.reader.file;
+  const bytes =
+    (needsOnlyType && readStartOfRecording(octets, entity)) || readBounded(decodedBody(octets, entity));
   if (bytes === null) {
     await context.reader.text(name, ATTACHMENTS);
     return context.reader.reportUnreadable('too-large', places);
@@ -149,6 +162,25 @@ async function readMultipart(octets: Octets, entity: MimeEntity, context: PartCo
     const bytes = readBounded(octets.chunks(start, end));
     if (bytes === null) context.reader.reportUnreadable('too-large', possiblePlaces(context));
     else await readText({ bytes, role: 'body' }, { isHtml: false }, context);
+  }
+}
+
+/** Audio and video have no text, so only their type is needed. Returns null for other files, and for those that may be too large. */
+function readStartOfRecording(octets: Octets, entity: MimeEntity): Buffer | null {
+  if (entity.encoding !== 'base64' || entity.end - entity.bodyStart > FILE_BYTES_MAX) return null;
+  const [start] = decodedPrefix(octets, entity);
+  if (!start || !isRecording(matchSignature(asBuffer(start)) ?? '')) return null;
+  const head = readBounded(takeBytes(decodedBody(octets, entity), SIGNATURE_BYTES));
+  return head && isRecording(sniffMediaType(head)) ? head : null;
+}
+
+/** Whole chunks, until they have at least `sizeBytes`. */
+function* takeBytes(chunks: Iterable<Uint8Array>, sizeBytes: number): Generator<Uint8Array> {
+  let takenBytes = 0;
+  for (const chunk of chunks) {
+    yield chunk;
+    takenBytes += chunk.length;
+    if (takenBytes >= sizeBytes) return;
   }
 }
 
@@ -220,7 +252,8 @@ async function readByType(
   }
   if (isPicture(type)) return reader.picture({ bytes, placement: 'attached' }, places, name);
   if (isMarkup(type) && needsDeclaredCharset(content)) reader.reportUnknownCharset(places);
-  // No reader would take it, so it is not copied to another process.
+  // No reader would take these, so they are not copied to another process.
+  if (isRecording(type)) return reader.reportUnreadable('no-text', places);
   if (type === 'application/octet-stream' && !reader.filesOnly)
     return reader.reportUnreadable('unsupported', places);
   await reader.document(bytes, context.depth, places, name);

@@ -23,6 +23,7 @@ export interface PartReader {
   /** Only what a mail client shows as a file is of interest, so bare base64 in a text is not decoded. */
   readonly filesOnly?: boolean;
   text(text: string, places: Places): Promise<void> | void;
+  /** Nothing else uses `bytes` afterwards. */
   document(bytes: Buffer, depth: number, places: Places, name?: string): Promise<void> | void;
   picture(picture: FoundPicture, places: Places, name: string): Promise<void> | void;
   /** Receives text that is too long to decode in a worker thread, wrapped in a MIME message. */

@@ -5,6 +5,8 @@
  * `{"$b":[offset,length]}`, pointing into the blobs, and each bigint by `{"$n":"…"}`. V8 serialisation is not used,
  * because `keys` must never deserialise the output of a process that handles untrusted input.
  */
+import { readSync } from 'node:fs';
+
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024; // Fits an imported PKCS #12 file or a log segment.
 
 /** The size of each length field. */
@@ -45,7 +47,7 @@ function extractBlobs(value: unknown, blobs: Blobs): unknown {
 }
 
 /** Decodes a frame after its length field. Throws if it is malformed. */
-function decodeFrame(frame: Buffer): unknown {
+export function decodeFrame(frame: Buffer): unknown {
   const jsonLength = frame.readUInt32BE(0);
   const blobs = frame.subarray(LENGTH_BYTES + jsonLength);
   return JSON.parse(frame.toString('utf8', LENGTH_BYTES, LENGTH_BYTES + jsonLength), (_key, value) => {
@@ -87,4 +89,20 @@ export function createFrameReader(
       onMessage(decodeFrame(buffered.subarray(LENGTH_BYTES, LENGTH_BYTES + length)));
     }
   };
+}
+
+/** Blocks until a trusted writer has sent a frame, and returns it without its length field. Null once the writer has gone. */
+export function readFrameSync(fd: number): Buffer | null {
+  const length = readExactly(fd, LENGTH_BYTES);
+  return length && readExactly(fd, length.readUInt32BE(0));
+}
+
+function readExactly(fd: number, sizeBytes: number): Buffer | null {
+  const bytes = Buffer.allocUnsafeSlow(sizeBytes);
+  for (let offset = 0; offset < sizeBytes; ) {
+    const bytesRead = readSync(fd, bytes, offset, sizeBytes - offset, null);
+    if (bytesRead === 0) return null;
+    offset += bytesRead;
+  }
+  return bytes;
 }

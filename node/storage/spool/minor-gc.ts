@@ -3,12 +3,10 @@
  * collect them: with eight 50 MB messages in progress they were half of a process's peak memory. A minor collection
  * every few megabytes (about a millisecond each) frees them early.
  */
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { collectYoungGarbage } from '#node/platform/runtime/collect-garbage.ts';
 
 const COLLECT_INTERVAL_BYTES = 4 * 1024 * 1024; // About 5 ms of a thread's work. Small messages do not count.
 
-let collect: ((options: { type: 'minor' }) => void) | null = null;
 let garbageBytes = 0;
 
 /** Call after each full chunk produced in this thread. */
@@ -16,9 +14,5 @@ export function trackGarbage(bytes: number): void {
   garbageBytes += bytes;
   if (garbageBytes < COLLECT_INTERVAL_BYTES) return;
   garbageBytes = 0;
-  if (!collect) {
-    setFlagsFromString('--expose-gc');
-    collect = runInNewContext('gc') as typeof collect;
-  }
-  collect?.({ type: 'minor' });
+  collectYoungGarbage();
 }

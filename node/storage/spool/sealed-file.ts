@@ -8,9 +8,11 @@
  *
  * Errors: `SealedFileError` for anything that fails authentication. No plaintext of such a chunk is ever returned.
  */
+
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 import { trackGarbage } from './minor-gc.ts';
 import { pooledRandomBytes } from './random-pool.ts';
 import { BOX_OVERHEAD_BYTES, sealToPublicKey } from './sealed-box.ts';
@@ -44,11 +46,6 @@ const chunkBuffer = Buffer.allocUnsafeSlow(SEALED_CHUNK_BYTES);
 
 /** The cached chunks of all open files. They are not garbage yet, and a collection would only move them to the old generation. */
 const cachedBuffers = new Set<ArrayBufferLike>();
-
-/** Frees the memory of a full chunk, which shares it with nothing else, without waiting for a garbage collection. */
-export function freeChunk({ buffer, length }: Uint8Array): void {
-  if (length === CHUNK_BYTES && buffer.byteLength === length) (buffer as ArrayBuffer).transfer(0);
-}
 
 function chunkNonce(index: number, last: boolean): Buffer {
   const nonce = Buffer.allocUnsafe(NONCE_BYTES).fill(0);
@@ -262,7 +259,7 @@ function messageOctets(reader: DecryptingReader, base: number): Octets {
 /** Every message is read several times, so the chunks of a file up to this size are decrypted once and cached. */
 const CACHED_FILE_BYTES_MAX = 4 * 1024 * 1024;
 /** This thread's remaining cache budget, across all open files. */
-let cacheBytesLeft = 4 * CACHED_FILE_BYTES_MAX;
+let cacheBytesLeft = 3 * CACHED_FILE_BYTES_MAX;
 
 class DecryptingReader {
   readonly plainBytes: number;
@@ -292,7 +289,7 @@ class DecryptingReader {
     for (const plain of this.#chunkCache.values()) {
       cacheBytesLeft += plain.length;
       cachedBuffers.delete(plain.buffer);
-      if (freeChunks) freeChunk(plain);
+      if (freeChunks) freeBuffer(plain);
       else if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
     }
     this.#chunkCache.clear();

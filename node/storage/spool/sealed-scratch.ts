@@ -11,8 +11,9 @@ import { closeSync, mkdirSync, openSync, readSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 import { trackGarbage } from './minor-gc.ts';
-import { CHUNK_BYTES, freeChunk } from './sealed-file.ts';
+import { CHUNK_BYTES } from './sealed-file.ts';
 import { writeChunksSync } from './write-chunks.ts';
 
 const MEMORY_BYTES_MAX = 1024 * 1024; // Each copy of a message may have its own scratch, and all exist at once.
@@ -47,6 +48,7 @@ export function createSealedScratch(folder: string, memoryBytesMax = MEMORY_BYTE
     chunks.push(
       lastChunkBytes === CHUNK_BYTES ? lastChunk : Buffer.from(lastChunk.subarray(0, lastChunkBytes)),
     );
+    if (lastChunkBytes === CHUNK_BYTES) trackGarbage(CHUNK_BYTES); // The pieces that filled it.
     lastChunkBytes = 0;
     if (sizeBytes > memoryBytesMax) file ??= new ScratchFile(folder);
     if (file) for (const chunk of chunks.splice(0)) file.append(chunk);
@@ -70,7 +72,7 @@ export function createSealedScratch(folder: string, memoryBytesMax = MEMORY_BYTE
       return chunks.length === 1 ? toOctets(chunks[0]!) : joinOctets(chunks.map(toOctets));
     },
     close() {
-      for (const chunk of chunks) freeChunk(chunk);
+      for (const chunk of chunks) freeBuffer(chunk);
       chunks = [];
       lastChunk = null;
       file?.close();
@@ -94,7 +96,6 @@ class ScratchFile {
 
   append(piece: Uint8Array): void {
     writeChunksSync(this.#fd, [this.#writer.update(piece)]);
-    trackGarbage(piece.length);
   }
 
   close(): void {

@@ -1,13 +1,14 @@
 /** Writes the output of a `Sealer` without copying it, and frees it at once, so that the next chunks reuse its memory. */
+
 import { writevSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { totalByteLength } from '#domain/formats/mime/text.ts';
-import { freeChunk } from './sealed-file.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 
 /** `sealed` is unusable afterwards. */
 export function writeChunksSync(fd: number, sealed: readonly Uint8Array[]): void {
   for (let rest = sealed; rest.length > 0; ) rest = remainingPieces(rest, writevSync(fd, rest));
-  sealed.forEach(freeChunk);
+  sealed.forEach(freeBuffer);
 }
 
 /** `sealed` is unusable afterwards. */
@@ -21,7 +22,7 @@ export async function writeChunks(
     offset += bytesWritten;
     rest = remainingPieces(rest, bytesWritten);
   }
-  sealed.forEach(freeChunk);
+  sealed.forEach(freeBuffer);
 }
 
 /** A full disk can cut a write short before the next one fails. */

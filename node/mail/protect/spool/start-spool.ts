@@ -1,6 +1,7 @@
 /** Starts the worker threads of the pipeline, and the dispatcher that feeds them from the spool. */
 
 import { existsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
@@ -20,6 +21,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { callHandlers, type Handlers } from '#node/platform/ipc/port.ts';
 import { watchRunLevel } from '#node/platform/levels/run-level.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
@@ -175,12 +177,18 @@ function startWorkers(ports: Ports, inFlight: InFlight, recordsDecisions: boolea
     workerData: toPipelineSettings(ports, recordsDecisions),
     onRequest: callHandlers<MainPort>({
       ...ports.handlers,
+      async readDocuments(request) {
+        const response = await ports.handlers.readDocuments(request);
+        if (request.task.kind === 'count') freeBuffer(request.bytes); // This thread's own copy.
+        return response;
+      },
       findStoppedEntries: (request) => findStoppedEntries(ports.ledger, request),
     }),
   };
   const pool = createProtectPool({
     ...options,
     workers: settings.protect.workers,
+    cores: availableParallelism(),
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
     isSmall: (job) => 'spoolId' in job && isSmallMessage(job),
     onEnter(job) {

@@ -1,6 +1,7 @@
 /** The confined process: what it reads, what it may do, and what happens past its limits. */
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -23,6 +24,7 @@ import type { DocumentRequest } from '#node/formats/inspection/port.ts';
 import { classifyFault, mayBePermanent } from '#node/mail/workers/fault.ts';
 import { errorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
+import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 import { parseEntity } from '#test/support/domain/formats/mime/fixture.ts';
 import { until } from '#test/support/gateway/until.ts';
 import {
@@ -68,6 +70,17 @@ describe('the document reader', () => {
     ].map((object, i) => `${i + 1} 0 obj\n${object}\nendobj\n`);
     const pdf = `%PDF-1.4\n${objects.join('')}trailer\n<</Root 1 0 R>>\n%%EOF\n`;
     assert.deepEqual(await findings(withFiles(file('letter', pdf)), read), ['attachments 1']);
+  });
+
+  it('reads large documents one after the other, each for two searches', async () => {
+    const large = (id: string): Promise<Buffer> =>
+      zip({ 'a.txt': `${randomBytes(200_000).toString('hex').replace(/.{8}/g, '$& ')} ${id}` });
+    const message = withFiles(
+      file('a.zip', await large('PAT-0000001')),
+      file('b.zip', await large('PAT-0000002')),
+    );
+    assert.deepEqual(await findings(message, read), ['attachments 2']);
+    assert.deepEqual(await findings(message, read, ['attachments']), ['attachments 2']);
   });
 
   it('matches a long body in a document process, and reports it as the body', async () => {
@@ -255,8 +268,32 @@ describe('a document process', () => {
     );
   });
 
+  it('is joined by a second one at once only if there are more than two cores', async (t) => {
+    async function countProcesses(cores: number): Promise<number> {
+      const { read } = startProcesses(t, { cores });
+      const responses = await Promise.all([read(request('pid')), read(request('pid')), read(request('pid'))]);
+      return new Set(responses.map(({ text }) => text)).size;
+    }
+    assert.equal(await countProcesses(4), 2);
+    assert.equal(await countProcesses(2), 1);
+  });
+
+  it('does not hold up other documents with a slow one, also on two cores', async (t) => {
+    const { read, stop } = startProcesses(t, { cores: 2 });
+    const slow = assert.rejects(read(request('sleep 600000', { waitMs: 600_000 })), { code: 'unavailable' });
+    assert.ok(Number((await read(request('pid', { waitMs: 600_000 }))).text) > 0);
+    await stop();
+    await slow;
+  });
+
+  it('never gets a document whose memory was freed, which would pass for an empty one', async (t) => {
+    const bytes = Buffer.alloc(100_000, 'pid ');
+    freeBuffer(bytes);
+    await assert.rejects(startProcesses(t).read(request('', { bytes })), /freed/);
+  });
+
   it('causes mail to be deferred if it is busy or stopped', async (t) => {
-    const { read, stop } = startProcesses(t);
+    const { read, stop } = startProcesses(t, { cores: 4 });
     const unavailable = { code: 'unavailable' };
     const slow = [read(request('hang')), read(request('hang'))].map((pending) =>
       assert.rejects(pending, unavailable),
