@@ -1,21 +1,18 @@
 /** Memory tuning for each process: V8 options and the environment for Node.js and malloc. */
 import { join } from 'node:path';
+import { backgroundThreadsOption } from '#node/platform/runtime/background-threads.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { ProcessName } from './process-table.ts';
 
 /**
- * Initial old-space size of the processes that handle every message (`web` indexes the traces). The first full
- * collection runs at this size rather than at half the heap limit, which buffers of large messages would fill. It is
- * several times the live data under load (20 MB per `protect` thread, 13 MB in `send`); with less, back-to-back full
- * collections take a tenth of the time per message.
+ * Initial old-space size of the processes that handle every message (`web` indexes the traces). V8 runs a full
+ * collection when a thread's objects and new buffers together reach it, so it sets the peak of each. It is about twice
+ * the live data under load (30 MB per `protect` thread, 15 MB in `send`); with less, full collections run back to back.
  */
-const OLD_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 80, receive: 64, send: 64, web: 80 };
+const OLD_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 60, receive: 32, send: 32, web: 64 };
 
-/**
- * With a 16 MB young generation, most of a message's objects die before a collection has to move them; it shrinks when
- * idle. `web` sees only the traces, and V8 keeps twice this size during a large import or search.
- */
-const SEMI_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 16, receive: 16, send: 16, web: 8 };
+/** V8 keeps up to three times this size in each thread. */
+const SEMI_SPACE_MB = 4;
 
 /**
  * Parallel scavenging costs more than it saves on such short collections. Worker threads need `--expose-gc` to release
@@ -23,9 +20,10 @@ const SEMI_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 16, recei
  */
 export function heapOptions(name: ProcessName): string[] {
   return [
-    `--max-semi-space-size=${SEMI_SPACE_MB[name] ?? 4}`,
+    `--max-semi-space-size=${SEMI_SPACE_MB}`,
     `--initial-old-space-size=${OLD_SPACE_MB[name] ?? 16}`,
     '--no-parallel-scavenge',
+    backgroundThreadsOption(),
     ...(name === 'protect' ? ['--expose-gc'] : []),
   ];
 }
@@ -43,7 +41,7 @@ const MAIL_PROCESSES: readonly ProcessName[] = ['receive', 'protect', 'send'];
  */
 export function mallocOptions(name: ProcessName): NodeJS.ProcessEnv {
   if (MAIL_PROCESSES.includes(name))
-    return { MALLOC_MMAP_THRESHOLD_: `${256 * 1024}`, MALLOC_TRIM_THRESHOLD_: `${16 * 1024 * 1024}` };
+    return { MALLOC_MMAP_THRESHOLD_: `${256 * 1024}`, MALLOC_TRIM_THRESHOLD_: `${4 * 1024 * 1024}` };
   // Without padding, the heap has no spare room that a block above the threshold would be taken from first.
   return NON_MAIL_PROCESSES.includes(name)
     ? { MALLOC_MMAP_THRESHOLD_: `${30 * 1024}`, MALLOC_TOP_PAD_: '0' }
