@@ -1,22 +1,28 @@
 /**
- * Runs the pass-through, S/MIME and OpenPGP benchmarks, and the bare path of the production benchmark, against an
- * earlier commit, alternating the two gateways on this machine, to show whether a change has cost speed. Ratios against
- * other programs cannot show that: they vary by a fifth between machines.
+ * Runs benchmarks against an earlier commit, alternating the two gateways on this machine, to show whether a change has
+ * cost speed or memory. Ratios against other programs cannot show that: they vary by a fifth between machines.
  */
 
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { PROGRAM } from '#test/support/program.ts';
 import { benchGateway, importFile, PARTNER, PASS_THROUGH, protectedBy, SENDER } from './bench-gateway.ts';
 import { type BenchRow, inRounds, type Round, ratioRow } from './bench-row.ts';
+import type { EarlierProgram } from './earlier-program.ts';
 import { gpgHome } from './gpg-home.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { countingSink, type Load, throughput } from './mail-load.ts';
 import { measuredSizes } from './measured-sizes.ts';
+import { measureMemory } from './memory.ts';
 import { gatewayTime } from './processor-time.ts';
+import {
+  compareTurns,
+  measurePeak,
+  mixRounds,
+  prepareTraffic,
+  startSurroundings,
+} from './production-rounds.ts';
+import { singleGateway } from './production-sides.ts';
 import { buildMessage } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { createSmimeUsers, importSmimeUsers, incomingFile } from './smime-users.ts';
@@ -26,7 +32,6 @@ const LONG_ROUNDS = 3 * ROUNDS;
 const MAILS = scaled(1000);
 const WARM_UP_MAILS = scaled(1500);
 const WARM_UP_ROUNDS = 6;
-const BUILD = `import * as p from './deploy/prepare.mjs'; p.ensureInstalled({ withTools: true }); p.ensureProgramBuilt();`;
 
 interface Measure extends Pick<Load, 'from' | 'to' | 'keepConnections' | 'file'> {
   readonly id: string;
@@ -39,31 +44,9 @@ interface Setting {
   readonly measures: readonly Measure[];
 }
 
-interface EarlierProgram {
-  readonly commit: string;
-  readonly main: string;
-  readonly node: string;
-}
-
 interface Sides {
   readonly product: Gateway;
   readonly anchor: Gateway;
-}
-
-/** Builds a commit's program with that commit's own build. It runs on the Node.js of its own lockfile. */
-function buildCommit(commit: string): EarlierProgram {
-  const folder = resolve('.build/earlier', commit);
-  if (!existsSync(folder)) {
-    const archive = execFileSync('git', ['archive', commit], { maxBuffer: 2 ** 30 });
-    mkdirSync(folder, { recursive: true });
-    execFileSync('tar', ['-x', '-C', folder], { input: archive });
-  }
-  execFileSync(process.execPath, ['--input-type=module', '-e', BUILD], { cwd: folder, stdio: 'inherit' });
-  return {
-    commit,
-    main: join(folder, 'dist/main.js'),
-    node: join(folder, `node_modules/node-linux-${process.arch}/bin/node`),
-  };
 }
 
 function buildSettings(ca: MailAuthority, openPgpKey: string): Setting[] {
@@ -165,9 +148,39 @@ async function bareCostRows(earlier: EarlierProgram): Promise<BenchRow[]> {
   return rows;
 }
 
-/** With `onlyCost`, the rates are left out. */
-export async function benchAgainst(name: string, onlyCost: boolean): Promise<BenchRow[]> {
-  const args = ['rev-parse', '--short', '--verify', '--end-of-options', `${name}^{commit}`];
-  const earlier = buildCommit(execFileSync('git', args, { encoding: 'utf8' }).trim());
-  return [...(onlyCost ? [] : await rateRows(earlier)), ...(await bareCostRows(earlier))];
+async function productionRows(earlier: EarlierProgram): Promise<BenchRow[]> {
+  await using cleanup = new AsyncDisposableStack();
+  const around = await startSurroundings(cleanup);
+  const anchor = await prepareTraffic(await singleGateway(around, earlier), around);
+  const product = await prepareTraffic(await singleGateway(around), around);
+  // The two programs are different files, so they share no pages.
+  const peaks = {
+    anchor: (await measurePeak(anchor)).totalMb,
+    product: (await measurePeak(product)).totalMb,
+  };
+  const rounds = await mixRounds(product, anchor);
+  const title = (measure: string): string =>
+    `production, the mix: ${measure}, against commit ${earlier.commit}`;
+  return [
+    ratioRow('P41', title('rate'), 'messages/s', compareTurns(rounds, 'perSecond')),
+    ratioRow('P41', title('CPU time per message'), 'ms', compareTurns(rounds, 'ms')),
+    ratioRow('P41', title('peak PSS of all processes'), 'MB', [peaks]),
+  ];
 }
+
+async function memoryRows(earlier: EarlierProgram): Promise<BenchRow[]> {
+  const anchors = await measureMemory(earlier);
+  return (await measureMemory()).map(({ id, measure, unit, product }, i) =>
+    ratioRow(id, `${measure}; against commit ${earlier.commit}`, unit, [
+      { product, anchor: anchors[i]!.product },
+    ]),
+  );
+}
+
+/** By the name of a benchmark. `smime` stands for the rates P1 to P6. */
+export const COMPARISONS: Record<string, (earlier: EarlierProgram) => Promise<BenchRow[]>> = {
+  production: productionRows,
+  memory: memoryRows,
+  smime: rateRows,
+  'production-cost': bareCostRows,
+};

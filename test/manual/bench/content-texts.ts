@@ -1,4 +1,5 @@
 /** Texts for the content benchmark: what people write, and what makes a matcher work hardest. */
+import { randomInt } from 'node:crypto';
 
 const MESSAGE_TEXT = `Dear Ms Okafor,\r
 \r
@@ -28,6 +29,25 @@ const repeatToSize = (unit: string, size: number): string =>
   unit.repeat(Math.ceil(size / unit.length)).slice(0, size);
 
 export const prose = (size: number): string => repeatToSize(MESSAGE_TEXT, size);
+
+const pick = (characters: string): string => characters[randomInt(characters.length)]!;
+
+/** Pronounceable, and in no dictionary. */
+const inventWord = (): string =>
+  Array.from({ length: 3 }, () => pick('bdfgklmnprstvz') + pick('aeiou')).join('') + pick('kqvz');
+
+/** Prose in which every paragraph has its own names and numbers, and words that no earlier text had. */
+export function freshProse(size: number): string {
+  const paragraph = (): string =>
+    MESSAGE_TEXT.replace(/Okafor|Müller/g, () => pick('BDGKLMNRST') + inventWord())
+      .replace(/agenda|budget|wing|drawings|contractor|roof|weather|materials/g, inventWord)
+      .replace(/(?<=room |7946 |order )[\d.]+(?=[,. ])/g, (number) =>
+        number.replace(/\d/g, () => pick('123456789')),
+      );
+  return Array.from({ length: Math.ceil(size / MESSAGE_TEXT.length) + 1 }, paragraph)
+    .join('')
+    .slice(0, size);
+}
 
 export const clinicalNotes = (size: number): string => repeatToSize(NOTE_TEXT, size);
 

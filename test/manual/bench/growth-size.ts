@@ -1,17 +1,20 @@
-/** A scaling benchmark: a message of 5 and 50 MB for one recipient. */
-import type { BenchRow } from './bench-row.ts';
+/** A scaling benchmark: a message of 8 and 64 MB for one recipient. */
+import { type BenchRow, inRounds, median } from './bench-row.ts';
 import { type Costs, slopeRow } from './growth-cost.ts';
 import { measureCost } from './processor-time.ts';
 import { MB } from './sample-messages.ts';
-import { scaled } from './scale.ts';
+import { ROUNDS, scaled } from './scale.ts';
 import { sendLoad } from './timed-load.ts';
 import { startTrafficTestbed } from './traffic-kinds.ts';
 
 const KINDS = ['pass-out', 'smime-out', 'smime-in', 'openpgp-out'];
-/** The size in megabytes, and the number of messages. */
+/**
+ * The size in megabytes, and the number of messages. Up to about 6 MB, a message stays in memory, which costs less per byte
+ * than temporary files do. Both sizes are above that, so that the slope is not that of a single step.
+ */
 const STEPS = [
-  [5, 6],
-  [50, 1],
+  [8, 4],
+  [64, 1],
 ] as const;
 const WARM_UP = new Array(scaled(20)).fill(MB);
 
@@ -20,16 +23,21 @@ export async function bench(): Promise<BenchRow[]> {
   const rows: BenchRow[] = [];
   for (const kind of testbed.kinds) {
     await sendLoad(testbed.sink, testbed.loadOf(kind, WARM_UP));
-    const costs: Costs = new Map();
-    for (const [mb, count] of STEPS) {
-      const load = { ...testbed.loadOf(kind, new Array(count).fill(scaled(mb * MB))), connections: 1 };
-      costs.set(
-        mb,
-        await measureCost(`${mb} MB, ${kind.title}`, testbed.gateway, count, () =>
-          sendLoad(testbed.sink, load),
-        ),
-      );
-    }
+    const rounds = await inRounds(ROUNDS, async () => {
+      const costs: number[] = [];
+      for (const [mb, count] of STEPS) {
+        const load = { ...testbed.loadOf(kind, new Array(count).fill(scaled(mb * MB))), connections: 1 };
+        costs.push(
+          await measureCost(`${mb} MB, ${kind.title}`, testbed.gateway, count, () =>
+            sendLoad(testbed.sink, load),
+          ),
+        );
+      }
+      return costs;
+    });
+    const costs: Costs = new Map(
+      STEPS.map(([mb], step) => [mb, median(rounds.map((round) => round[step]!))]),
+    );
     rows.push(slopeRow(`megabytes, ${kind.title}`, costs));
   }
   return rows;

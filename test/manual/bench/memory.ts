@@ -17,6 +17,7 @@ import {
   SENDER,
 } from './bench-gateway.ts';
 import { type BenchRow, figureRow, inRounds, ratioRow } from './bench-row.ts';
+import type { EarlierProgram } from './earlier-program.ts';
 import { peakMb, resetPeak, residentMb, treeMb } from './process-memory.ts';
 import { buildMessage, KB, MB, textEntity } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
@@ -37,17 +38,25 @@ async function idleMb(gateway: Gateway): Promise<number> {
   return treeMb(gateway.process().pid!);
 }
 
-async function idleMbWithWebmail(): Promise<number> {
+async function idleMbWithWebmail(earlier?: EarlierProgram): Promise<number> {
   const webmail = { builtIn: true, address: '127.0.0.1', port: await freePort(), linkPort: await freePort() };
-  await using gateway = await benchGateway(NO_NEXT_HOP, protectedBy('smime'), { webmail });
+  await using gateway = await benchGateway(
+    NO_NEXT_HOP,
+    protectedBy('smime'),
+    { webmail },
+    earlier?.main,
+    earlier?.node,
+  );
   await serversInSync(gateway, ['built-in-test-gateway']);
   return await idleMb(gateway);
 }
 
-export async function bench(): Promise<BenchRow[]> {
-  const withWebmail = await idleMbWithWebmail(); // First and alone: two gateways would share the program's pages.
+export const bench = (): Promise<BenchRow[]> => measureMemory();
+
+export async function measureMemory(earlier?: EarlierProgram): Promise<BenchRow[]> {
+  const withWebmail = await idleMbWithWebmail(earlier); // First and alone: two gateways would share the program's pages.
   using sink = await timedSink();
-  await using gateway = await benchGateway(sink.port, protectedBy('smime'));
+  await using gateway = await benchGateway(sink.port, protectedBy('smime'), {}, earlier?.main, earlier?.node);
   await importPartner(gateway);
   const idlePss = await inRounds(ROUNDS, () => idleMb(gateway));
   const pids = listProcesses(gateway);

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { deflateSync } from 'node:zlib';
 import { zip } from '#test/support/node/formats/inspection/picture-messages.ts';
 import { drawPhoto, toJpeg } from '#test/support/node/formats/inspection/pictures.ts';
-import { prose } from './content-texts.ts';
+import { freshProse } from './content-texts.ts';
 import { coverNote } from './ordinary-mail.ts';
 import { entityWith, randomAttachment } from './sample-messages.ts';
 
@@ -16,7 +16,7 @@ const PDF_PAGES = 3;
 const WORD_PAGES = 10;
 const WORD_TYPE = 'application/vnd.openxmlformats-officedocument.wordprocessingml.document';
 
-const pageLines = (): string[] => prose(PAGE_CHARACTERS).split('\r\n');
+const pageLines = (): string[] => freshProse(PAGE_CHARACTERS).split('\r\n');
 
 function pdfStream(content: Buffer, entries = ''): string {
   const data = deflateSync(content).toString('latin1');
@@ -36,7 +36,7 @@ function pdfFile(objects: readonly string[]): Buffer {
 
 /** Three pages of text with an embedded font, as a word processor exports them. `ending` is the last line. */
 export function withPdf(ending = ''): string {
-  const font = readFileSync(FONT);
+  const font = Buffer.concat([readFileSync(FONT), randomBytes(16)]); // No two files embed the same bytes.
   const FIRST_PAGE = 6;
   const numbers = Array.from({ length: PDF_PAGES }, (_, page) => FIRST_PAGE + 2 * page);
   const pages = numbers.flatMap((number) => {

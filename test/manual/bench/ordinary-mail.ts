@@ -1,5 +1,5 @@
 /** Messages as people write them, for benchmarks in which content rules read the text. */
-import { prose } from './content-texts.ts';
+import { freshProse } from './content-texts.ts';
 import { KB } from './sample-messages.ts';
 
 const HTML_HEAD = '<html><head><style>p.MsoNormal {margin:0cm; font-size:11.0pt}</style></head><body>';
@@ -21,7 +21,7 @@ const textPart = (subtype: string, text: string): string =>
 
 /** Business prose as plain text and as HTML, the way Outlook sends it. `ending` is its last line. */
 export function letterEntity(sizeBytes: number, ending = 'Alice'): string {
-  const text = `${prose(sizeBytes * PLAIN_SHARE).trimEnd()}\r\n${ending}`;
+  const text = `${freshProse(sizeBytes * PLAIN_SHARE).trimEnd()}\r\n${ending}`;
   const paragraphs = text.split('\r\n').map((line) => `${PARAGRAPH}${line}</span></p>\r\n`);
   return [
     'Content-Type: multipart/alternative; boundary="version"\r\n',

@@ -24,6 +24,8 @@ export const gatewayMb = (gateway: Gateway, field: 'Pss' | 'Pss_Anon'): number =
     0,
   );
 
-/** The PSS of a process and all its descendants, such as the readers of documents. One that is exiting has none. */
-export const treeMb = (pid: number): number =>
-  sumOverTree(pid, (member) => fieldMb(`/proc/${member}/smaps_rollup`, 'Pss') || 0);
+/** The PSS of one process. One that is exiting has none. */
+export const ownMb = (pid: number): number => fieldMb(`/proc/${pid}/smaps_rollup`, 'Pss') || 0;
+
+/** The PSS of a process and all its descendants, such as the readers of documents. */
+export const treeMb = (pid: number): number => sumOverTree(pid, ownMb);

@@ -7,7 +7,7 @@ import { sumOverTree } from './process-tree.ts';
 const TICK_MS = 10; // USER_HZ. Unlike the more precise per-thread times, this counter includes threads that have exited.
 
 /** Milliseconds so far, including children that have exited. */
-function ownTime(pid: number): number {
+export function ownTime(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
   const ticks = stat
     .slice(stat.lastIndexOf(')') + 2)

@@ -1,14 +1,18 @@
 /** The installations that the production benchmark compares: one gateway, a pair, and Postfix with OpenDKIM and a filter. */
+import { join } from 'node:path';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 import { benchGateway, configureGateway } from './bench-gateway.ts';
+import type { EarlierProgram } from './earlier-program.ts';
 import type { MailAuthority } from './mail-authority.ts';
 import { openDkimPeer } from './peer-opendkim.ts';
 import { postfixPeer, tlsSettings } from './peer-postfix.ts';
 import type { Population } from './population.ts';
 import { gatewayTime, treeTime } from './processor-time.ts';
 import { signWithDkim, waitForStartTls, wizardRules } from './production-settings.ts';
+import type { TimedSink } from './timed-load.ts';
 
 const DOMAIN = 'example.org';
 /** The default. The test cluster's short lease could expire under full load. */
@@ -18,7 +22,7 @@ const LEASE_MS = 15_000;
 export interface Surroundings {
   /** Ends each side. */
   readonly cleanup: AsyncDisposableStack;
-  readonly sinkPort: number;
+  readonly sink: TimedSink;
   /** Has the certificate for Postfix's STARTTLS. */
   readonly ca: MailAuthority;
   readonly people: Population;
@@ -42,8 +46,8 @@ async function localResolver({ cleanup }: Surroundings): Promise<Resolver> {
   return cleanup.adopt(await startResolver(zones), (started) => started.stop());
 }
 
-const settingsFor = ({ sinkPort }: Surroundings, resolver: Resolver): Record<string, object> => ({
-  send: { routes: [{ domain: '*', host: '127.0.0.1', port: sinkPort }] },
+const settingsFor = ({ sink }: Surroundings, resolver: Resolver): Record<string, object> => ({
+  send: { routes: [{ domain: '*', host: '127.0.0.1', port: sink.port }] },
   fetch: { resolver: resolver.server },
 });
 
@@ -71,14 +75,18 @@ function gatewaySide(
   };
 }
 
-export async function singleGateway(around: Surroundings): Promise<Side> {
+/** An earlier commit runs the rules that its own wizard writes. */
+export async function singleGateway(around: Surroundings, earlier?: EarlierProgram): Promise<Side> {
+  const rules: RuleSet = earlier
+    ? (await import(join(earlier.folder, 'test/manual/bench/production-settings.ts'))).wizardRules()
+    : wizardRules();
   const resolver = await localResolver(around);
   const gateway = around.cleanup.use(
-    await benchGateway(around.sinkPort, wizardRules(), settingsFor(around, resolver)),
+    await benchGateway(around.sink.port, rules, settingsFor(around, resolver), earlier?.main, earlier?.node),
   );
   const signatures = await provision(gateway, around, resolver);
   await waitForStartTls(gateway);
-  return gatewaySide('one gateway', [gateway], resolver, signatures);
+  return gatewaySide(earlier ? `commit ${earlier.commit}` : 'one gateway', [gateway], resolver, signatures);
 }
 
 /** Both gateways take mail, and reply 250 only once the other has a copy. */
@@ -105,7 +113,7 @@ export async function gatewayPair(around: Surroundings): Promise<Side> {
 
 /** The filter keeps the message's header. Postfix calls the milter when the filter hands the message back. */
 export async function postfixWithFilter(around: Surroundings): Promise<Side> {
-  const { cleanup, sinkPort, ca, people } = around;
+  const { cleanup, sink, ca, people } = around;
   const resolver = await localResolver(around);
   const milter = cleanup.use(await openDkimPeer(DOMAIN));
   resolver.add(milter.zoneLine);
@@ -115,7 +123,7 @@ export async function postfixWithFilter(around: Surroundings): Promise<Side> {
     `openssl cms -sign -signer "${sender}.pem" -inkey "${sender}.key" -md sha256 | ` +
     `openssl cms -encrypt -aes256 -recip "${people.folder}/$4.pem"`;
   const settings = `${tlsSettings(ca)}non_smtpd_milters = unix:${milter.socketPath}\n`;
-  const postfix = cleanup.use(await postfixPeer(sinkPort, { smime: filter }, settings));
+  const postfix = cleanup.use(await postfixPeer(sink.port, { smime: filter }, settings));
   return {
     name: 'Postfix',
     ports: [postfix.filterPorts.smime!],

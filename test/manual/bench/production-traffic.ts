@@ -33,15 +33,15 @@ export class Traffic {
   readonly #around: Surroundings;
   #sent = 0;
 
-  constructor(side: Side, sink: TimedSink, around: Surroundings) {
+  constructor(side: Side, around: Surroundings) {
     this.side = side;
-    this.#sink = sink;
+    this.#sink = around.sink;
     this.#around = around;
   }
 
-  /** Each entity goes from the next sender to the next recipient, over a connection of its own. */
-  async send(entities: readonly Buffer[]): Promise<Turn> {
-    const messages = entities.map((entity) => this.#address(entity));
+  /** Each entity goes over a connection of its own, and by default from the next sender to the next recipient. */
+  async send(entities: readonly Buffer[], { takesTurns = true } = {}): Promise<Turn> {
+    const messages = entities.map((entity) => this.#address(entity, takesTurns ? this.#sent++ : 0));
     const beforeMs = await this.side.time();
     this.#sink.forget();
     const { perSecond, deliveryMs } = await sendMessages(this.#sink, messages, {
@@ -97,9 +97,8 @@ export class Traffic {
     assert.equal(outcomes[0]?.rule, rule);
   }
 
-  #address(entity: Buffer): AddressedMessage {
+  #address(entity: Buffer, n: number): AddressedMessage {
     const { senders, recipients } = this.#around.people;
-    const n = this.#sent++;
     const from = senders[n % senders.length]!;
     const to = [recipients[n % recipients.length]!];
     return { from, to, content: [buildMessage(from, to, ''), entity] };

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import { buildProgram } from '#test/support/build-program.ts';
 import type { BenchRow } from './bench-row.ts';
 import { BENCHMARKS } from './benchmarks.ts';
+import { buildCommit } from './earlier-program.ts';
 import { formatTable } from './report.ts';
 import { writeResults } from './write-results.ts';
 
@@ -39,8 +40,15 @@ if (unknown !== undefined) {
 }
 if (!buildProgram()) process.exit(1); // Measure the built program, as it is installed.
 if (values.against !== undefined) {
-  const { benchAgainst } = await import('./against.ts');
-  console.log(formatTable(await benchAgainst(values.against, asked.includes('production-cost'))));
+  const { COMPARISONS } = await import('./against.ts');
+  const names = asked.length > 0 ? asked : Object.keys(COMPARISONS);
+  if (names.some((name) => !(name in COMPARISONS))) {
+    console.error(`Only these benchmarks run against a commit: ${Object.keys(COMPARISONS).join(', ')}`);
+    process.exit(2);
+  }
+  const earlier = buildCommit(values.against);
+  process.env.NODE_DISABLE_COMPILE_CACHE = '1'; // As in child-benchmark.ts.
+  for (const name of names) console.log(formatTable(await COMPARISONS[name]!(earlier)));
   process.exit(0);
 }
 if (values.write) {

@@ -147,7 +147,9 @@ const TARGETS: readonly Target[] = [
   // STARTTLS, DKIM and content rules: CPU time against the same message without them.
   atMost('P41', 'against none', 1.6, 1.3),
   // A gateway with those settings against Postfix with OpenDKIM and a filter; a pair against a single gateway; figures without a target.
+  atLeast('P41', 'the mix: one gateway, against', 2.5, 4),
   atLeast('P41', 'one gateway, against', null, 5),
+  atMost('P41', 'peak PSS of all processes', 700, 500),
   atLeast('P41', 'against one gateway', 0.5, 0.8),
   atLeast('P41', '', null, null),
   // The mail add-in's preview, in milliseconds.
@@ -169,7 +171,7 @@ const TARGETS: readonly Target[] = [
 export function findTarget(row: BenchRow): Target {
   if (row.isDetail) return atMost(row.id, '', null, null);
   if (row.measure.includes('against commit'))
-    return (row.unit === 'ms' ? atMost : atLeast)(row.id, '', 1, null); // No loss.
+    return (row.unit === 'messages/s' ? atLeast : atMost)(row.id, '', 1, null); // No loss.
   const found = TARGETS.find((t) => t.id === row.id && row.measure.includes(t.measure));
   if (!found) throw new Error(`no target for ${row.id} ${row.measure}`);
   return found;
