@@ -15,7 +15,6 @@ import {
   type DocumentPort,
   type DocumentRequest,
   type DocumentResponse,
-  READER_BUSY,
   READER_NOT_STARTED,
   readerStarved,
   readerUnavailable,
@@ -29,6 +28,7 @@ const PROCESSES_MAX = 2;
 const FEW_CORES_MAX = 2;
 const SLOW_DOCUMENT_MS = 2000;
 const IDLE_TIMEOUT_MS = 60_000;
+const BUSY_MESSAGE = 'the document reader is busy with other messages';
 
 export interface DocumentProcesses {
   readonly read: DocumentPort;
@@ -90,7 +90,7 @@ class ReaderPool {
     // Its text would be empty, and pass for clean.
     if ((request.bytes.buffer as ArrayBuffer).detached)
       throw new Error('the document was freed before it was read');
-    if (request.isOptional && this.#busyCount > 0) throw readerUnavailable(READER_BUSY);
+    if (request.isOptional && this.#busyCount > 0) throw readerUnavailable(BUSY_MESSAGE);
     const deadlineMs = performance.now() + request.waitMs;
     if (this.#hasFreeSlot()) this.#busyCount += 1;
     else await this.#waitForSlot(request.waitMs);
@@ -210,7 +210,7 @@ class ReaderPool {
       const timer = setTimeout(() => {
         if (this.#busyCount < PROCESSES_MAX) return acquire(); // A second process is better than a deferral.
         this.#waiting.delete(acquire);
-        reject(readerUnavailable(READER_BUSY));
+        reject(readerUnavailable(BUSY_MESSAGE));
       }, waitMs);
       const acquire = (): void => {
         clearTimeout(timer);

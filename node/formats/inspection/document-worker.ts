@@ -167,10 +167,16 @@ await import('unpdf/pdfjs');
 const reply = (message: DocumentResult | 'ready'): void =>
   writeFileSync(RESULT_DESCRIPTOR, encodeFrame(message));
 
-reply('ready');
-// An exception ends the process, and so does a promise that never settles. The parent reports the document as unreadable.
-for (let frame = readFrameSync(REQUEST_DESCRIPTOR); frame; frame = readFrameSync(REQUEST_DESCRIPTOR)) {
-  reply(await respond(decodeFrame(frame) as DocumentRequest));
-  freeBuffer(frame);
-  await yieldToEventLoop(); // V8 finishes collections, and PDF.js its clean-up, in tasks.
+/** An exception ends the process, and so does a promise that never settles. The parent reports the document as unreadable. */
+async function serve(): Promise<void> {
+  reply('ready');
+  for (let frame = readFrameSync(REQUEST_DESCRIPTOR); frame; frame = readFrameSync(REQUEST_DESCRIPTOR)) {
+    reply(await respond(decodeFrame(frame) as DocumentRequest));
+    freeBuffer(frame);
+    await yieldToEventLoop(); // V8 finishes collections, and PDF.js its clean-up, in tasks.
+  }
+  process.exit(0);
 }
+
+// Not awaited: a module that is loaded on demand may depend on this one.
+setImmediate(() => void serve());

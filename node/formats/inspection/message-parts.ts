@@ -41,7 +41,6 @@ import {
 } from '#node/formats/documents/plain-text.ts';
 import type { DocumentLimits } from '#node/formats/documents/reader-context.ts';
 import { classifyPart, isOpaque, isSignature, type PartRole } from './classify-part.ts';
-import { withDecodingMemory } from './decoding-memory.ts';
 import {
   extractCalendarContent,
   extractEncodedFiles,
@@ -78,11 +77,8 @@ interface Content {
   readonly declaredType?: MimeEntity['contentType'];
 }
 
-/** Rejects with the code `unavailable` if other large messages leave no memory for it in time. */
 export const readMessageParts = (octets: Octets, entity: MimeEntity, reader: PartReader): Promise<void> =>
-  withDecodingMemory(reader.places.has('attachments') ? octets.sizeBytes : 0, () =>
-    readMessage(octets, entity, createContext(reader, { depth: 0, isAttached: false })),
-  );
+  readMessage(octets, entity, createContext(reader, { depth: 0, isAttached: false }));
 
 export const readFileParts = (bytes: Uint8Array, depth: number, reader: PartReader): Promise<void> =>
   readContent(

@@ -86,8 +86,6 @@ export type DocumentPort = (request: DocumentRequest) => Promise<DocumentRespons
 /** The prefix of a deferral reason. It also selects the advice in the alert. */
 export const READER_NOT_STARTED = 'the document reader cannot be started';
 
-export const READER_BUSY = 'the document reader is busy with other messages';
-
 export const readerUnavailable = (message: string): Error =>
   Object.assign(new Error(message), { code: 'unavailable' });
 

@@ -4,7 +4,7 @@
  * A large message occupies its thread for tens or hundreds of milliseconds at a stretch, so small and large ones do not
  * share a worker. The first worker takes only small messages and the last only large ones, so neither kind can starve.
  * The others take either kind when they are idle. If there are too few cores for that, the last also takes small messages
- * while it has no large one.
+ * while no large one needs it.
  */
 
 /** In a fast worker, this many small messages count as one large one. */

@@ -10,6 +10,7 @@ import type { ErrorSubcode } from '#node/platform/ipc/error-subcode.ts';
 import type { Call, Method } from '#node/platform/ipc/port.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { isModuleMissing } from './fault.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import { chooseWorker, type WorkerLoad } from './worker-placement.ts';
 
 /** A worker full of ordinary messages finishes each in a fraction of this. */
@@ -29,6 +30,8 @@ export interface PoolOptions<J, Port> {
   readonly perWorkerMax: number;
   /** Small jobs do not wait for large ones, which takes one more worker (worker-placement.ts). By default, no job is small. */
   readonly isSmall?: (job: J) => boolean;
+  /** Limits how many very large jobs run at once (memory-budget.ts). */
+  readonly getSizeBytes?: (job: J) => number;
   readonly memoryMb: number;
   /** Limits the young generation, which otherwise grows to over 100 MB unless the process's options limit it. */
   readonly youngMb?: number;
@@ -207,6 +210,7 @@ class ThreadPool<J, R, Port> implements WorkerPool<J, R> {
   /** The idle worker of the last `exclusive` job. */
   #idle: { readonly thread: PoolThread; readonly timer: NodeJS.Timeout } | null = null;
   readonly #waiting: Record<SizeClass, Queued<J>[]> = { small: [], large: [] };
+  readonly #budget: MemoryBudget;
   #nextJobId = 1;
   #runningJobs = 0;
   #isDraining = false;
@@ -216,6 +220,7 @@ class ThreadPool<J, R, Port> implements WorkerPool<J, R> {
     this.#options = options;
     const { workers, cores = Number.POSITIVE_INFINITY } = options;
     this.#shared = new Array(Math.min(workers + 1, Math.max(2, cores))).fill(null);
+    this.#budget = new MemoryBudget(this.#shared.length - 1);
   }
 
   get runningJobs(): number {
@@ -231,12 +236,14 @@ class ThreadPool<J, R, Port> implements WorkerPool<J, R> {
     const result = await thread.run<R>(this.#nextJobId++, job);
     this.#runningJobs -= 1;
     leave?.();
-    if (mode === 'shared') thread[size] -= 1;
-    else if (mode === 'exclusive' && result.kind === 'done' && !this.#idle)
+    if (mode === 'shared') {
+      thread[size] -= 1;
+      this.#budget.remove(this.#getSizeBytes(job));
+    } else if (mode === 'exclusive' && result.kind === 'done' && !this.#idle)
       this.#idle = { thread, timer: setTimeout(() => thread.kill(), IDLE_WORKER_TTL_MS).unref() };
     else thread.kill();
+    this.#admit('large'); // First, because small jobs may have borrowed their worker.
     this.#admit('small');
-    this.#admit('large');
     return result;
   }
 
@@ -269,19 +276,28 @@ class ThreadPool<J, R, Port> implements WorkerPool<J, R> {
     });
   }
 
-  /** Assigns the queued jobs of one size class to workers, in order. */
+  /** Assigns the queued jobs of one size class to workers, in order, except that jobs may pass those that wait for memory. */
   #admit(size: SizeClass): void {
-    while (this.#waiting[size].length > 0) {
-      const thread = this.#chooseShared(size);
+    const queue = this.#waiting[size];
+    for (;;) {
+      const index = queue.findIndex(({ job }) => this.#budget.hasRoomFor(this.#getSizeBytes(job)));
+      const thread = index === -1 ? null : this.#chooseShared(size);
       if (thread === null) return;
+      const { job, enter } = index === 0 ? queue.shift()! : queue.splice(index, 1)[0]!;
       thread[size] += 1;
-      this.#waiting[size].shift()?.enter(thread);
+      this.#budget.add(this.#getSizeBytes(job));
+      enter(thread);
     }
+  }
+
+  #getSizeBytes(job: J): number {
+    return this.#options.getSizeBytes?.(job) ?? 0;
   }
 
   /** Starts the chosen worker if necessary. Returns null if none has room. */
   #chooseShared(size: SizeClass): PoolThread | null {
-    const { workers: smallWorkersMax, perWorkerMax } = this.#options;
+    const { workers, perWorkerMax } = this.#options;
+    const smallWorkersMax = this.#waiting.large.length > 0 ? this.#shared.length - 1 : workers;
     const isSmall = size === 'small';
     const index = chooseWorker(this.#shared, {
       isSmall,

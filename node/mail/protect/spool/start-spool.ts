@@ -191,6 +191,7 @@ function startWorkers(ports: Ports, inFlight: InFlight, recordsDecisions: boolea
     cores: availableParallelism(),
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
     isSmall: (job) => 'spoolId' in job && isSmallMessage(job),
+    getSizeBytes: (job) => ('spoolId' in job && job.sizeBytes) || 0,
     onEnter(job) {
       if (!('spoolId' in job)) return () => {};
       const leave = inFlight.begin(job.spoolId);
