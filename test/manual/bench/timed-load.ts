@@ -10,7 +10,7 @@ import { bareConnection, bareServer, type Envelope, type TlsClient } from './bar
 const CONNECTIONS = 20;
 const ARRIVAL_MS = 180_000; // After this, a message counts as lost and the benchmark fails.
 const HEAD_BYTES = 8192;
-/** A new installation sends this once to each sender. It is not an arrival. */
+/** Each new installation sends this once to each sender. It is not an arrival. */
 const FIRST_USE_NOTICE = /^Subject: Your encrypted message: /m;
 
 export interface Arrival extends Envelope {
@@ -35,14 +35,10 @@ export interface TimedSink extends Disposable {
 export async function timedSink(secureContext?: SecureContext): Promise<TimedSink> {
   const arrivals: Arrival[] = [];
   const latest = new Map<string, Buffer[]>();
-  const informedSenders = new Set<string>();
   const server = await bareServer((envelope, pieces, isTls) => {
     const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
     const head = Buffer.concat(pieces, Math.min(sizeBytes, HEAD_BYTES)).toString('latin1');
-    if (FIRST_USE_NOTICE.test(head) && !informedSenders.has(envelope.to[0]!)) {
-      informedSenders.add(envelope.to[0]!);
-      return;
-    }
+    if (FIRST_USE_NOTICE.test(head)) return;
     arrivals.push({ ...envelope, head, sizeBytes, isTls, atMs: performance.now() });
     latest.set(envelope.to[0]!, pieces);
   }, secureContext);
