@@ -35,7 +35,7 @@ export function planFirstMatch(context: PlanContext, firstMatch?: CompiledRule |
       explainDirection(context),
       reason('step.relayDenied'),
     ]);
-  const chosen = firstMatch !== undefined ? firstMatch : chooseRule(ruleSet, mail, recipient, overrides);
+  const chosen = firstMatch === undefined ? chooseRule(ruleSet, mail, recipient, overrides) : firstMatch;
   if (chosen) return planRule(chosen, context);
   // An operator who released the message wanted it delivered, but no rule says how. It is neither sent unencrypted nor bounced.
   const end: RecipientPlan['end'] =
