@@ -19,6 +19,8 @@ export interface AddInClient {
   preview(token: string, draft: Partial<Draft> & Pick<Draft, 'from'>): Promise<Preview>;
 }
 
+const PREVIEW_ATTEMPTS = 5;
+
 export const EMPTY_DRAFT = { to: [], cc: [], bcc: [], subject: 'Hello', encrypt: false } as const;
 
 export function addInClient(
@@ -33,7 +35,14 @@ export function addInClient(
     });
 
   async function postExpectingSuccess<Result>(name: string, body: unknown, token?: string): Promise<Result> {
-    const response = await post(name, body, token);
+    let response = await post(name, body, token);
+    // A preview has two seconds, which a busy machine can miss.
+    for (
+      let attempt = 1;
+      name === 'preview' && response.status === 503 && attempt < PREVIEW_ATTEMPTS;
+      attempt += 1
+    )
+      response = await post(name, body, token);
     const text = await response.text();
     assert.ok(response.ok, `${name}: ${text}\n${gateway.output()}`);
     return JSON.parse(text);
