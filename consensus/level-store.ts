@@ -66,7 +66,7 @@ export class LevelStore {
   #damage: Damage | null = null;
   #failure: Failure | null = null;
   readonly #writeLock = new Lock();
-  #waiters: (() => void)[] = [];
+  readonly #waiters = new Set<() => void>();
   #redactions = new RedactionCheck('new-events');
   #lastRedaction: Position = 0n;
   #needsPurge = false;
@@ -138,9 +138,17 @@ export class LevelStore {
     if (!this.#damage) this.#damage = damage;
   }
 
-  /** Resolves when the head has moved since the call, or the store is closed. */
-  waitForChange(): Promise<void> {
-    return new Promise((resolve) => this.#waiters.push(resolve));
+  /** Resolves when the head has moved since the call, the store is closed, or `signal` aborts later. */
+  waitForChange(signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        this.#waiters.delete(wake);
+        signal?.removeEventListener('abort', wake);
+        resolve();
+      };
+      this.#waiters.add(wake);
+      signal?.addEventListener('abort', wake);
+    });
   }
 
   /**
@@ -339,7 +347,7 @@ export class LevelStore {
   }
 
   #wakeWaiters(): void {
-    for (const resolve of this.#waiters.splice(0)) resolve();
+    for (const wake of this.#waiters) wake();
   }
 }
 

@@ -14,15 +14,11 @@ export function followTail(
 ): Subscription {
   const stopping = new AbortController();
   const stop = AbortSignal.any([closed, stopping.signal]);
-  const stopped = new Promise<void>((resolve) => {
-    if (stop.aborted) resolve();
-    else stop.addEventListener('abort', () => resolve(), { once: true });
-  });
 
   async function follow(): Promise<void> {
     let next = from < 1n ? 1n : from;
     while (!stop.aborted) {
-      const changed = store.waitForChange(); // Register before reading the head, so that no change is missed.
+      const changed = store.waitForChange(stop); // Register before reading the head, so that no change is missed.
       const head = store.state.position;
       for await (const events of readVerifiedChunks(store, next, head)) {
         for (const event of events) {
@@ -31,7 +27,7 @@ export function followTail(
           next = event.position + 1n;
         }
       }
-      if (store.state.position < next) await Promise.race([changed, stopped]);
+      if (store.state.position < next) await changed;
     }
   }
   return { done: follow(), stop: () => stopping.abort() };
