@@ -14,6 +14,7 @@ import type { OpenBox } from './queue-key.ts';
 
 const SMALL_BYTES_MAX = 256 * 1024; // A few chunks of the sealed file. Above this, streaming is cheaper.
 const HEADER_SCAN_BYTES_MAX = 1024 * 1024; // The pipeline rejects longer headers.
+const USUAL_HEADER_BYTES_MAX = 32 * 1024;
 const SCAN_BYTES_PER_TURN = 1024 * 1024;
 const HEADER_END = '\r\n\r\n';
 const LINE_END_BYTES = 2;
@@ -148,9 +149,11 @@ function* withAsciiHeader(octets: Octets): Generator<Uint8Array> {
 }
 
 function readHeaderBytes(octets: Octets): Buffer {
-  const start = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_SCAN_BYTES_MAX)));
+  const readStart = (bytes: number): Buffer => asBuffer(octets.slice(0, Math.min(octets.sizeBytes, bytes)));
+  const usual = readStart(USUAL_HEADER_BYTES_MAX);
+  const start = usual.includes(HEADER_END) ? usual : readStart(HEADER_SCAN_BYTES_MAX);
   const end = start.indexOf(HEADER_END);
-  return end < 0 ? start : start.subarray(0, end + LINE_END_BYTES);
+  return Buffer.from(end < 0 ? start : start.subarray(0, end + LINE_END_BYTES)); // Outlives the file's chunks.
 }
 
 function hasEightBit(chunks: Iterable<Uint8Array>): boolean {

@@ -85,3 +85,17 @@ it('searches a large message for 8-bit bytes without blocking other work, and fi
     message.close();
   }
 });
+
+it('finds the whole header of a large message, however long it is', async (t) => {
+  const folder = sendFolder();
+  t.after(() => folder.writer.close().then(folder.remove));
+  for (const headerBytes of [100, 32 * 1024 - 1, 32 * 1024, 200_000]) {
+    const header = `${'Subject: '.padEnd(headerBytes - 2, 'x')}\r\n`;
+    const raw = `${header}\r\n${LARGE_MESSAGE}`;
+    const path = `${folder.layout.queueReady}/${queueFileName(await folder.queue({ raw }))}`;
+    const message = await openQueuedMessage(path, openQueueKey(folder.layout));
+    const found = message.headerBytes();
+    message.close({ freeChunks: true });
+    assert.ok(Buffer.from(header).equals(found), `${headerBytes} bytes`);
+  }
+});
