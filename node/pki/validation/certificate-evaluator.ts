@@ -26,7 +26,7 @@ import { findRecordedVerdict } from './recorded-verdict.ts';
 
 const VERDICT_TTL_MS = 5 * MINUTE_MS; // A revocation takes effect within five minutes of `validate` learning of it.
 const UNKNOWN_VERDICT_TTL_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
-const VERDICTS_MAX = 20_000; // The external users of a large company, at about 4 KB each.
+const VERDICTS_MAX = 20_000; // The external users of a large company, at under 1 KB each.
 const TIMEOUT_MS = 12_000; // How long a message may wait for a third-party CA's servers.
 const TRUSTED_TIMEOUT_MS = 1_000; // For a certificate that an operator trusts, only a prompt revocation response affects this message.
 
@@ -50,6 +50,13 @@ export interface ValidationResult extends PathVerdict {
   readonly unknownChain?: readonly X509Certificate[];
 }
 
+interface CachedVerdict {
+  readonly verdict: Omit<ValidationResult, 'path'>;
+  /** The path without its leaf, which every request brings along, and which would be most of the cache. */
+  readonly issuers: readonly X509Certificate[] | undefined;
+  readonly untilMs: number;
+}
+
 /** Called for a signer whose chain ends at an untrusted CA. */
 export type UntrustedListener = (signer: X509Certificate, ca: X509Certificate) => void;
 
@@ -60,7 +67,7 @@ export class CertificateEvaluator {
   readonly #onUntrusted: UntrustedListener;
   readonly #cas: CaPools;
   readonly #noStatusCache: NoStatusCache;
-  readonly #verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
+  readonly #verdicts = new Map<string, CachedVerdict>();
   #cachedRevision = '';
 
   constructor(
@@ -97,7 +104,8 @@ export class CertificateEvaluator {
     if (recorded !== 'by-path' && recorded !== 'trusted') return noPathVerdict(recorded);
     const key = `${recorded}|${cacheKey(request)}`;
     const cached = this.#verdicts.get(key);
-    if (cached && cached.untilMs > this.#nowMs()) return cached;
+    if (cached && cached.untilMs > this.#nowMs())
+      return { ...cached.verdict, path: cached.issuers ? [request.leaf, ...cached.issuers] : null };
     const checked = await (recorded === 'trusted'
       ? this.#validateTrusted(request)
       : this.#validateByPath(request));
@@ -137,7 +145,7 @@ export class CertificateEvaluator {
     this.#cas.reload();
   }
 
-  #cacheVerdict(key: string, verdict: ValidationResult): void {
+  #cacheVerdict(key: string, { path, ...verdict }: ValidationResult): void {
     this.#verdicts.delete(key); // Keeps the map in order of age.
     this.#dropOldVerdicts();
     const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
@@ -145,7 +153,8 @@ export class CertificateEvaluator {
     const expiries = (verdict.statuses ?? []).flatMap((status) =>
       status.kind === 'good' ? [status.untilMs] : [],
     );
-    this.#verdicts.set(key, { ...verdict, untilMs: Math.min(this.#nowMs() + ttlMs, ...expiries) });
+    const untilMs = Math.min(this.#nowMs() + ttlMs, ...expiries);
+    this.#verdicts.set(key, { verdict, issuers: path?.slice(1), untilMs });
   }
 
   /** Verdicts hold parsed certificates, so expired ones are dropped without waiting for the cache to fill. */

@@ -56,6 +56,28 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
   });
 }
 
+it('gives the same path from the cache as at first', async () => {
+  const { sha256, der, notAfterMs: notAfter } = rootCa.certificate;
+  const models = new ReadModels();
+  const event = { type: 'TrustAnchorAdded', sha256, der: toBase64Url(der), subject: '', notAfter, at };
+  for (const recorded of recordEvents({ anchor: sha256, event })) models.apply(recorded);
+  const validator = createCertificateValidator(
+    models,
+    localValidation(() => at),
+    () => at,
+  );
+  const recipient = userCertificate(issuingCa, { usage: ['keyAgreement', 'keyEncipherment'], ...validity });
+  const findPath = async (supplied) =>
+    (await validator.buildEncryptionPath(recipient.certificate.der, supplied)).path?.map(
+      ({ sha256 }) => sha256,
+    );
+  const expected = [recipient, issuingCa, rootCa].map(({ certificate }) => certificate.sha256);
+  for (const attempt of ['first', 'cached']) {
+    assert.deepEqual(await findPath([issuingCa.certificate.der]), expected, attempt);
+    assert.equal(await findPath([]), undefined, attempt);
+  }
+});
+
 it('checks the revocation of a certificate from a directory, although its CA was never imported', async () => {
   const { certificate } = userCertificate(issuingCa, {
     mail: ['paula@example.org'],
