@@ -107,14 +107,16 @@ export function* readNewLinesInLockstep<Name extends string>(
   }
 }
 
+/** Shared by all readers, and never used across a yield. One for each poll would cause frequent full collections. */
+const readBuffer = Buffer.allocUnsafeSlow(READ_BYTES);
+
 function* readLines({ fd, inode }: OpenFile, start: number): Generator<TailChunk> {
-  const buffer = Buffer.allocUnsafe(READ_BYTES);
   let rest: Buffer = Buffer.alloc(0);
   let restOffset = start;
   for (;;) {
-    const bytesRead = readSync(fd, buffer, 0, READ_BYTES, restOffset + rest.length);
+    const bytesRead = readSync(fd, readBuffer, 0, READ_BYTES, restOffset + rest.length);
     if (bytesRead === 0) return;
-    const bytes = Buffer.concat([rest, buffer.subarray(0, bytesRead)]);
+    const bytes = Buffer.concat([rest, readBuffer.subarray(0, bytesRead)]);
     let end = 0;
     for (let next = endOfLines(bytes, end); next > end; next = endOfLines(bytes, end)) {
       const lines = bytes.toString('utf8', end, next - 1).split('\n');
