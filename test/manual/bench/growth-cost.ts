@@ -3,7 +3,7 @@
  * scales.
  */
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { type BenchRow, digits, figureRow } from './bench-row.ts';
+import { type BenchRow, digits, figureRow, median } from './bench-row.ts';
 import { measureCost } from './processor-time.ts';
 import { scaled } from './scale.ts';
 import { type Load, repeated, sendLoad, type TimedSink } from './timed-load.ts';
@@ -34,10 +34,18 @@ export const mailCost = (what: string, testbed: Testbed, traffic: Traffic): Prom
 /** Milliseconds at two sizes, the smaller first. */
 export type Costs = Map<number, number>;
 
-/** The exponent: 1 if the cost grows linearly with the size, 0 if it is constant. */
-export function slopeRow(what: string, costs: Costs): BenchRow {
+function getSlope(costs: Costs): number {
   const [[small, little], [large, much]] = [...costs] as [[number, number], [number, number]];
-  const steps = [...costs].map(([size, ms]) => `${digits(ms)} ms at ${size.toLocaleString('en')}`);
-  const slope = Math.log(much / little) / Math.log(large / small);
-  return figureRow('P27', `by ${what}: ${steps.join(', ')}`, '', [slope]);
+  return Math.log(much / little) / Math.log(large / small);
+}
+
+/**
+ * The exponent: 1 if the cost grows linearly with the size, 0 if it is constant. Each round has its own, because the
+ * machine's speed may change between rounds.
+ */
+export function slopeRow(what: string, ...rounds: readonly Costs[]): BenchRow {
+  const steps = [...rounds[0]!.keys()].map(
+    (size) => `${digits(median(rounds.map((costs) => costs.get(size)!)))} ms at ${size.toLocaleString('en')}`,
+  );
+  return figureRow('P27', `by ${what}: ${steps.join(', ')}`, '', rounds.map(getSlope));
 }

@@ -1,5 +1,5 @@
 /** A scaling benchmark: a message of 8 and 64 MB for one recipient. */
-import { type BenchRow, inRounds, median } from './bench-row.ts';
+import { type BenchRow, inRounds } from './bench-row.ts';
 import { type Costs, slopeRow } from './growth-cost.ts';
 import { measureCost } from './processor-time.ts';
 import { MB } from './sample-messages.ts';
@@ -23,11 +23,12 @@ export async function bench(): Promise<BenchRow[]> {
   const rows: BenchRow[] = [];
   for (const kind of testbed.kinds) {
     await sendLoad(testbed.sink, testbed.loadOf(kind, WARM_UP));
-    const rounds = await inRounds(ROUNDS, async () => {
-      const costs: number[] = [];
+    const rounds = await inRounds(3 * ROUNDS, async () => {
+      const costs: Costs = new Map();
       for (const [mb, count] of STEPS) {
         const load = { ...testbed.loadOf(kind, new Array(count).fill(scaled(mb * MB))), connections: 1 };
-        costs.push(
+        costs.set(
+          mb,
           await measureCost(`${mb} MB, ${kind.title}`, testbed.gateway, count, () =>
             sendLoad(testbed.sink, load),
           ),
@@ -35,10 +36,7 @@ export async function bench(): Promise<BenchRow[]> {
       }
       return costs;
     });
-    const costs: Costs = new Map(
-      STEPS.map(([mb], step) => [mb, median(rounds.map((round) => round[step]!))]),
-    );
-    rows.push(slopeRow(`megabytes, ${kind.title}`, costs));
+    rows.push(slopeRow(`megabytes, ${kind.title}`, ...rounds));
   }
   return rows;
 }

@@ -101,6 +101,7 @@ export class Traffic {
     const { senders, recipients } = this.#around.people;
     const from = senders[n % senders.length]!;
     const to = [recipients[n % recipients.length]!];
-    return { from, to, content: [buildMessage(from, to, ''), entity] };
+    // A subject that `health` has hidden could make a later message part of a protected conversation.
+    return { from, to, content: [buildMessage(from, to, '', `Minutes ${n}`), entity] };
   }
 }

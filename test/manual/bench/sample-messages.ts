@@ -26,9 +26,14 @@ export const textEntity = (sizeBytes: number): string =>
   `Content-Type: text/plain\r\n\r\n${buildText(sizeBytes)}`;
 
 /** `named` are listed in To; all other recipients are Bcc. */
-export const buildMessage = (from: string, named: readonly string[], entity: string): Buffer =>
+export const buildMessage = (
+  from: string,
+  named: readonly string[],
+  entity: string,
+  subject = 'Minutes',
+): Buffer =>
   Buffer.from(
-    `From: ${from}\r\nTo: ${named.join(',\r\n ')}\r\nSubject: Minutes\r\nMIME-Version: 1.0\r\n${entity}`,
+    `From: ${from}\r\nTo: ${named.join(',\r\n ')}\r\nSubject: ${subject}\r\nMIME-Version: 1.0\r\n${entity}`,
     'latin1',
   );
 
