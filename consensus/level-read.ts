@@ -9,7 +9,7 @@ import { eventKey, idKey, parseStreamKeyVersion, readPosition, streamRange } fro
 import type { LevelStore } from './level-store.ts';
 import { toDamage } from './open-check.ts';
 
-const CHUNK_EVENTS = 1000; // About 4 ms of verification before yielding to the event loop.
+const CHUNK_EVENTS = 250; // About 1 ms of verification before yielding to the event loop.
 const STREAM_EVENTS = 500;
 
 type Entry = readonly [key: Buffer, value: Buffer];

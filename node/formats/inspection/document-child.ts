@@ -40,7 +40,8 @@ function spawnConfined({ program, prefix, memoryMb }: ChildOptions): ChildProces
     ...prefix,
     process.execPath,
     `--max-old-space-size=${memoryMb}`,
-    '--max-semi-space-size=8',
+    '--max-semi-space-size=4',
+    '--no-allocation-site-pretenuring', // As in node/host/supervisor/process-memory.ts.
     backgroundThreadsOption(),
     '--disallow-code-generation-from-strings',
     '--no-warnings',

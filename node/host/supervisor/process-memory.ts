@@ -1,15 +1,19 @@
 /** Memory tuning for each process: V8 options and the environment for Node.js and malloc. */
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { backgroundThreadsOption } from '#node/platform/runtime/background-threads.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { ProcessName } from './process-table.ts';
 
+/** These allocate and free a 64 KB block for every step of a large message. */
+const MAIL_PROCESSES: readonly ProcessName[] = ['receive', 'protect', 'send'];
+
 /**
- * Initial old-space size of the processes that handle every message (`web` indexes the traces). V8 runs a full
- * collection when a thread's objects and new buffers together reach it, so it sets the peak of each. It is about twice
- * the live data under load (30 MB per `protect` thread, 15 MB in `send`); with less, full collections run back to back.
+ * Initial old-space size. V8 runs a full collection when a thread's objects and new buffers together reach it, so it
+ * sets the peak of each. It is about one and a half times the live data under load (28 MB per `protect` thread, 15 MB
+ * in `send`); with less, full collections run back to back.
  */
-const OLD_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 60, receive: 32, send: 32, web: 64 };
+const OLD_SPACE_MB: Partial<Record<ProcessName, number>> = { protect: 44, receive: 22, send: 24 };
 
 /** V8 keeps up to three times this size in each thread. */
 const SEMI_SPACE_MB = 4;
@@ -17,6 +21,9 @@ const SEMI_SPACE_MB = 4;
 /**
  * Parallel scavenging costs more than it saves on such short collections. Worker threads need `--expose-gc` to release
  * memory when idle (node/platform/runtime/collect-garbage.ts).
+ *
+ * With pretenuring, V8 learns from small messages that some objects live long, and creates them in the old generation.
+ * Those of a large message would then keep each of its chunks in memory until the next full collection.
  */
 export function heapOptions(name: ProcessName): string[] {
   return [
@@ -24,15 +31,13 @@ export function heapOptions(name: ProcessName): string[] {
     `--initial-old-space-size=${OLD_SPACE_MB[name] ?? 16}`,
     '--no-parallel-scavenge',
     backgroundThreadsOption(),
+    ...(MAIL_PROCESSES.includes(name) ? ['--no-allocation-site-pretenuring'] : []),
     ...(name === 'protect' ? ['--expose-gc'] : []),
   ];
 }
 
 /** These handle no messages, so they can use slower allocator settings that save 20 MB when idle. */
 const NON_MAIL_PROCESSES: readonly ProcessName[] = ['web', 'ledger', 'fetch', 'validate'];
-
-/** These allocate and free a 64 KB block for every step of a large message. */
-const MAIL_PROCESSES: readonly ProcessName[] = ['receive', 'protect', 'send'];
 
 /**
  * Blocks above the mmap threshold are returned to the system at once instead of fragmenting the heap (mallopt(3)), and
@@ -64,11 +69,12 @@ export function processEnvironment(
   isSandboxed: boolean,
 ): NodeJS.ProcessEnv {
   const malloc = mallocOptions(name);
+  const sharesArena = NON_MAIL_PROCESSES.includes(name) || availableParallelism() <= 2;
   return {
     NODE_COMPILE_CACHE: USES_COMPILE_CACHE && !isSandboxed ? join(layout.root, 'cache', name) : undefined,
     UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '16',
     // Otherwise each pool thread keeps freed chunks of large messages in its own arena, 25 MB more at the peak.
-    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (NON_MAIL_PROCESSES.includes(name) ? '1' : '2'),
+    MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (sharesArena ? '1' : '2'),
     MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? malloc.MALLOC_MMAP_THRESHOLD_,
     MALLOC_TRIM_THRESHOLD_: process.env.MALLOC_TRIM_THRESHOLD_ ?? malloc.MALLOC_TRIM_THRESHOLD_,
     MALLOC_TOP_PAD_: process.env.MALLOC_TOP_PAD_ ?? malloc.MALLOC_TOP_PAD_,

@@ -4,7 +4,7 @@
  */
 
 const MB = 1024 * 1024;
-const BYTES_PER_WORKER = 32 * MB;
+const BYTES_PER_WORKER = 8 * MB;
 /** Smaller messages are always admitted. */
 const COUNTED_BYTES_MIN = MB;
 /** So many are admitted whatever their size, so that one slow message does not hold up all others. */

@@ -5,7 +5,7 @@
  */
 import { collectYoungGarbage } from '#node/platform/runtime/collect-garbage.ts';
 
-const COLLECT_INTERVAL_BYTES = 4 * 1024 * 1024; // About 5 ms of a thread's work. Small messages do not count.
+const COLLECT_INTERVAL_BYTES = 2 * 1024 * 1024; // A few milliseconds of a thread's work. Small messages do not count.
 
 let garbageBytes = 0;
 

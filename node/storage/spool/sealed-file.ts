@@ -259,7 +259,7 @@ function messageOctets(reader: DecryptingReader, base: number): Octets {
 /** Every message is read several times, so the chunks of a file up to this size are decrypted once and cached. */
 const CACHED_FILE_BYTES_MAX = 4 * 1024 * 1024;
 /** This thread's remaining cache budget, across all open files. */
-let cacheBytesLeft = 3 * CACHED_FILE_BYTES_MAX;
+let cacheBytesLeft = 2 * CACHED_FILE_BYTES_MAX;
 
 class DecryptingReader {
   readonly plainBytes: number;

@@ -36,7 +36,7 @@ import { type Store, sortDirection } from './trace-postings.ts';
 import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
 import type { TraceSearch } from './trace-search.ts';
 
-const WRITE_BUFFER_BYTES = 16 * 1024 * 1024; // Terms overlap all tables, so LevelDB's 4 MB would cause many more merges.
+const WRITE_BUFFER_BYTES = 8 * 1024 * 1024; // Terms overlap all tables, so LevelDB's 4 MB would cause many more merges.
 const OPEN_FILES_MAX = 74; // LevelDB's minimum. It maps each open table, so a report over all traces would map them all.
 const INGEST_INTERVAL_MS = 5_000; // Only keeps the backlog small for the next query. A message in transit is indexed twice.
 

@@ -172,9 +172,9 @@ describe('a sealed file', () => {
       return first.every((piece, n) => piece.buffer === second[n]!.buffer);
     };
     const files: OpenedFile<unknown>[] = [];
-    for (let n = 0; n < 4; n += 1) files.push(await openSealed(medium).then(unlinkCurrent));
-    assert.ok(files.slice(0, 3).every(isCached));
-    assert.equal(isCached(files[3]!), false, 'no memory is left for the fourth');
+    for (let n = 0; n < 3; n += 1) files.push(await openSealed(medium).then(unlinkCurrent));
+    assert.ok(files.slice(0, 2).every(isCached));
+    assert.equal(isCached(files[2]!), false, 'no memory is left for the third');
     for (const file of files) file.close();
     for (const [bytes, expected] of [
       [medium, true],
