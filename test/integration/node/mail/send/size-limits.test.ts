@@ -75,7 +75,9 @@ it('says that encryption has enlarged the message, with both sizes and the limit
     await bounceOf({ unencryptedBytes: 146_000 }),
     /Encryption enlarged the message from 146 kB to 200 kB.*The limit is 180 kB/,
   );
-  assert.doesNotMatch(await bounceOf({}), /ncrypt/);
+  const unenlarged = await bounceOf({});
+  assert.match(unenlarged, /At 200 kB, the message is too large/);
+  assert.doesNotMatch(unenlarged, /enlarged/);
 });
 
 it('gives both sizes for a rejection at MAIL or after the content, but not for another 552', async () => {
