@@ -155,6 +155,8 @@ function arrivals(gateway: Gateway): Arrivals {
     const id = /<kill-\d+-\d+@fault\.example>/.exec(mail.text)?.[0];
     if (id === undefined) continue;
     const isReport = mail.sender === '' && mail.text.includes('multipart/report');
+    // A notice to the sender, such as the one about a first encrypted message, also names the ID.
+    if (!isReport && /^Message-ID:\s*(\S+)/im.exec(mail.text)?.[1] !== id) continue;
     const into = isReport ? known.returned : known.delivered;
     into.set(id, [...(into.get(id) ?? []), mail.atMs]);
   }
