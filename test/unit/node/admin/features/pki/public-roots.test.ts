@@ -293,10 +293,13 @@ describe('a root that Mozilla has removed', () => {
   });
 
   it('is marked as removed for the purpose that it lost in NSS 3.134', async () => {
-    const lost = { smime: /^(40f6af03|5d56499b|9bea11c9)/, tls: /^(9a114025|edf7ebbc|d48d3d23)/ };
+    const lost = {
+      smime: /^(40f6af03|5d56499b|9bea11c9|cb3ccbb7|31ad6648)/,
+      tls: /^(9a114025|edf7ebbc|d48d3d23|8a866fd1|88ef81de)/,
+    };
     for (const purpose of ROOT_PURPOSES) {
       const { removed } = await loadShippedSummary(purpose);
-      assert.equal(removed.filter((sha256) => lost[purpose].test(sha256)).length, 3);
+      assert.equal(removed.filter((sha256) => lost[purpose].test(sha256)).length, 5);
       assert.ok((await loadShippedList(purpose)).roots.every(({ sha256 }) => !removed.includes(sha256)));
     }
   });
