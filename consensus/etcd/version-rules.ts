@@ -23,9 +23,9 @@ const PATCH_MIN_3_4 = 22;
 const PATCH_MIN_3_5 = 6;
 /** The first patch release with all known security fixes, by minor version. */
 export const PATCH_RECOMMENDED: ReadonlyMap<number, number> = new Map([
-  [5, 34],
-  [6, 16],
-  [7, 2],
+  [5, 37],
+  [6, 18],
+  [7, 5],
 ]);
 /**
  * The patch that must have run before the next minor version, by minor. Before 3.5.26, a removed member can reappear and

@@ -114,7 +114,7 @@ describe('the demo pair with an etcd that does not start', () => {
   it('fails with the error message of etcd', async (t) => {
     const folder = mkdtempSync(join(scratch, 'bin-'));
     chmodSync(folder, 0o755);
-    const script = '[ "$1" = --version ] && echo "etcd Version: 3.5.34" && exit\necho "the disk is on fire"';
+    const script = '[ "$1" = --version ] && echo "etcd Version: 3.5.37" && exit\necho "the disk is on fire"';
     writeFileSync(join(folder, 'etcd'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     t.after(() => {
       for (const name of readdirSync(home).filter((entry) => entry.startsWith('sealgate-pair-')))
