@@ -115,7 +115,7 @@ async function authenticate(
   return { dkim, spf, arc };
 }
 
-/** `npm install -g` ignores `overrides`, which leaves mailauth with an older parser that takes authors from comments. */
+/** Parses From itself, because mailauth's strict mode rejects display names that mail clients accept. */
 async function checkDmarc(
   { dkim, spf, arc }: MethodResults,
   resolver: DNSResolver,

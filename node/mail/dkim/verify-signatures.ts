@@ -12,25 +12,31 @@ import { hasBareLf, RelaxedBodyHash } from './body-hash.ts';
 
 export type VerifiedSignatures = Pick<DKIMVerifyResult, 'results' | 'headers' | 'arc'>;
 
+type ParsedHeaders = Parameters<DkimVerifier['messageHeaders']>[0];
+
+/** A key of `bodyHashes`. A length limit would follow the last colon. */
+const RELAXED_SHA256 = 'relaxed:sha256:';
+
 class Verifier extends DkimVerifier {
-  override addBodyHash(canonicalisation: string, algorithm: string, lengthLimit: number | ''): string {
-    const key = super.addBodyHash(canonicalisation, algorithm, lengthLimit);
-    if (canonicalisation !== 'relaxed' || algorithm !== 'sha256' || lengthLimit !== '') return key;
+  /** Runs before the body is read. */
+  override async messageHeaders(headers: ParsedHeaders): Promise<void> {
+    await super.messageHeaders(headers);
+    // The library derives the hash for a length limit (l=) from its own hash of the whole body.
+    const keys = [...this.bodyHashes.keys()].filter((key) => key.startsWith(RELAXED_SHA256));
+    if (keys.length !== 1 || keys[0] !== RELAXED_SHA256) return;
     const hash = new RelaxedBodyHash();
-    this.bodyHashes.set(key, {
-      update: (chunk) => hash.update(chunk),
+    const replacement = {
+      update: (chunk: Uint8Array) => hash.update(chunk),
       digest: () => hash.digest(),
-      // These two matter only with a length limit.
-      setContentType() {},
-      getMimeStructureStart: () => undefined,
-    });
-    return key;
+      getMimeStructureStart: () => undefined, // Matters only with a length limit.
+    };
+    this.bodyHashes.set(RELAXED_SHA256, replacement as never);
   }
 
-  override ensureLinebreaks(chunk: Buffer): Iterable<Buffer> {
-    if (hasBareLf(chunk)) return super.ensureLinebreaks(chunk);
+  override *ensureLinebreaks(chunk: Buffer): Generator<Buffer, void> {
+    if (hasBareLf(chunk)) return yield* super.ensureLinebreaks(chunk);
     this.lastByte = chunk.at(-1);
-    return [chunk];
+    yield chunk;
   }
 }
 
@@ -41,5 +47,5 @@ export async function verifySignatures(
   const verifier = new Verifier({ ...options, strict: true });
   await pipeline(Readable.from(chunks, { objectMode: false }), verifier);
   const { results, headers, arc } = verifier;
-  return { results, headers, arc };
+  return { results, headers, arc } as VerifiedSignatures; // As in its `dkimVerify`.
 }

@@ -1,7 +1,7 @@
 /**
  * One SMTP session: smtp-server's connection, with everything that touches mail replaced.
  *
- * From smtp-server 3.21 it keeps the life cycle of the socket (greeting, idle timer), command dispatch, NOOP, RSET, QUIT, HELP, VRFY
+ * From smtp-server it keeps the life cycle of the socket (greeting, idle timer), command dispatch, NOOP, RSET, QUIT, HELP, VRFY
  * and the TLS upgrade. That upgrade installs a new parser, so nothing sent before it is ever read as a command inside TLS.
  * It replaces the parser, half-close, HELO, EHLO, AUTH, MAIL, RCPT, DATA, BDAT, replies and limits.
  *

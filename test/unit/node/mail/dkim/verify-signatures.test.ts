@@ -49,12 +49,21 @@ it('agrees with mailauth on intact and modified messages, in chunks of any size'
   assert.ok(distinctResults.has('pass') && distinctResults.size > 1, [...distinctResults].join());
 });
 
-it('uses our body hash for relaxed signatures without a length limit', async () => {
-  const signed = await signInEveryWay(`${HEADER}Hello.\r\n`);
-  const { results } = await verifySignatures([Buffer.from(signed)], { resolver });
-  // Only the library's hashes count the bytes.
-  assert.deepEqual(
-    results.map((result) => `${result.status.result} ${'sourceBodyLength' in result ? 'mailauth' : 'ours'}`),
-    ['pass mailauth', 'pass mailauth', 'pass ours', 'pass ours'],
-  );
+it('uses our body hash for relaxed signatures, unless one of them has a length limit', async () => {
+  async function hashesUsed(signatures) {
+    let signed = `${HEADER}Hello.\r\n`;
+    for (const options of signatures) signed = await withDkim(signed, DOMAIN, options);
+    const { results } = await verifySignatures([Buffer.from(signed)], { resolver });
+    // Only the library's hashes count the bytes.
+    return results.map(
+      (result) => `${result.status.result} ${'sourceBodyLength' in result ? 'mailauth' : 'ours'}`,
+    );
+  }
+  assert.deepEqual(await hashesUsed([{}, {}, { canonicalization: 'simple/simple' }]), [
+    'pass mailauth',
+    'pass ours',
+    'pass ours',
+  ]);
+  assert.deepEqual(await hashesUsed([{}, { maxBodyLength: 3 }]), ['pass mailauth', 'pass mailauth']);
+  assert.deepEqual(await hashesUsed([{ maxBodyLength: 3 }, {}]), ['pass mailauth', 'pass mailauth']);
 });
