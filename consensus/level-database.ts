@@ -75,7 +75,7 @@ export class LevelDatabase {
 
   /** A range in chunks. No iterator stays open between them, so writes may intervene and a reopen does no harm. */
   async *scan(range: KeyRange, chunkEntries: number): AsyncGenerator<[Buffer, Buffer][]> {
-    for (let { gte } = range; ; ) {
+    for (let { gte } = range; ;) {
       const entries = await this.entries({ ...range, gte }, chunkEntries);
       const last = entries.at(-1);
       if (!last) return;

@@ -72,7 +72,7 @@ async function streamVersion(store: LevelStore, stream: string): Promise<number>
 
 export async function* streamEvents(store: LevelStore, stream: string): AsyncGenerator<StoredEvent> {
   const head = store.state.position;
-  for (let version = 1; ; ) {
+  for (let version = 1; ;) {
     const entries = await store.db.entries(streamRange(stream, version), STREAM_EVENTS);
     if (entries.length === 0 || (await isBeingRenamed(store, entries[0]!, version))) return;
     const events: (StoredEvent | null)[] = [];

@@ -68,7 +68,7 @@ function encodeChunk(entries: Entries): Buffer {
 
 function decodeChunk(chunk: Buffer): WriteOperation[] {
   const operations: WriteOperation[] = [];
-  for (let offset = 0; offset < chunk.length; ) {
+  for (let offset = 0; offset < chunk.length;) {
     const keyOffset = offset + LENGTHS_BYTES;
     if (keyOffset > chunk.length) throw new LogError('log-damaged', 'a chunk of the log is truncated');
     const valueOffset = keyOffset + chunk.readUInt32BE(offset);

@@ -17,7 +17,7 @@ export function encodeRecordList(events: readonly StoredEvent[]): Buffer {
 
 /** Yields views of `list`. If the list is truncated, the last one is short. */
 export function* splitRecordList(list: Buffer): Generator<Buffer> {
-  for (let offset = 0; offset < list.length; ) {
+  for (let offset = 0; offset < list.length;) {
     const end = offset + LENGTH_BYTES + list.readUInt32BE(offset);
     yield list.subarray(offset + LENGTH_BYTES, end);
     offset = end;

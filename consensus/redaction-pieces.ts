@@ -20,7 +20,7 @@ export function diffToPieces(before: Uint8Array, after: Uint8Array): Piece[] {
     if (text !== '') pieces.push(Buffer.from(text, 'latin1').toString('utf8'));
     text = '';
   };
-  for (let targetIndex = 0, sourceIndex = 0; targetIndex < target.length; ) {
+  for (let targetIndex = 0, sourceIndex = 0; targetIndex < target.length;) {
     const { start, count } = source.longestMatch(target, targetIndex, sourceIndex);
     const range = source.range(start, count);
     if (count > 0 && (WORD.test(target[targetIndex]!) || range[1] >= PUNCTUATION_RANGE_MIN)) {

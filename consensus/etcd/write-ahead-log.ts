@@ -73,7 +73,7 @@ interface WalRecord {
 
 /** Stops at the first incomplete record. */
 function* readRecords(segment: Buffer): Generator<WalRecord> {
-  for (let offset = 0; offset + LENGTH_WORD_BYTES <= segment.length; ) {
+  for (let offset = 0; offset + LENGTH_WORD_BYTES <= segment.length;) {
     const frame = segment.readBigUInt64LE(offset);
     const padding = Number((frame >> 56n) & 0x7n);
     const from = offset + LENGTH_WORD_BYTES;

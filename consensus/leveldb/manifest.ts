@@ -43,7 +43,7 @@ async function readIfExists(path: string): Promise<Buffer | null> {
 function readRecords(file: Buffer): Buffer[] {
   const records: Buffer[] = [];
   let parts: Buffer[] = [];
-  for (let offset = 0; offset + HEADER_BYTES <= file.length; ) {
+  for (let offset = 0; offset + HEADER_BYTES <= file.length;) {
     const remaining = BLOCK_BYTES - (offset % BLOCK_BYTES);
     if (remaining < HEADER_BYTES) {
       offset += remaining;

@@ -77,7 +77,7 @@ function readBlockValues(block: Uint8Array): Uint8Array[] {
   const restarts = view.getUint32(block.length - 4, true);
   const end = block.length - 4 * (restarts + 1);
   const values: Uint8Array[] = [];
-  for (let position = 0; position < end; ) {
+  for (let position = 0; position < end;) {
     const [, unsharedOffset] = readVarint(block, position);
     const [unshared, lengthOffset] = readVarint(block, unsharedOffset);
     const [length, keyOffset] = readVarint(block, lengthOffset);

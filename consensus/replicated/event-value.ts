@@ -120,7 +120,7 @@ export function extractEventHash(value: Uint8Array): Uint8Array | null {
 
 function splitBody(body: Buffer): [Buffer, Buffer, Buffer] {
   const parts: Buffer[] = [];
-  for (let offset = 0; parts.length < 3; ) {
+  for (let offset = 0; parts.length < 3;) {
     const from = offset + LENGTH_BYTES;
     offset = from + body.readUInt32BE(offset);
     if (offset > body.length) throw new RangeError('truncated body');

@@ -97,7 +97,7 @@ export class TamperMonitor {
     const last = store.head.position;
     const end = eventKey(last + 1n);
     let next = (view.floor?.position ?? store.head.position) + 1n;
-    for (let more = true; more && next <= store.head.position; ) {
+    for (let more = true; more && next <= store.head.position;) {
       const request = { key: eventKey(next), end, limit: SWEEP_KEYS, keysOnly: true };
       const response = await quorum.range(request, { timeoutMs });
       for (const { key } of response.values) {

@@ -241,7 +241,7 @@ async function removeOrphans(floor: Position, options: TrimOptions): Promise<voi
 async function referencedBlobs(floor: Position, { quorum, timeoutMs }: TrimOptions): Promise<Set<string>> {
   const referenced = new Set<string>();
   let key = eventKey(floor + 1n);
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const page = await quorum.range({ key, end: prefixEnd(EVENTS), limit: PAGE_EVENTS }, { timeoutMs });
     for (const { value } of page.values) {
       const blob = parseBlobRef(value);

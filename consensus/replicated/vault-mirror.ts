@@ -142,7 +142,7 @@ export class VaultMirror {
   async #compare(): Promise<void> {
     const seen = new Set<string>();
     let next: string = RANGE.key;
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await this.#ports.quorum.range(
         { key: next, end: RANGE.end, limit: PAGE_KEYS },
         this.#ports,

@@ -33,7 +33,7 @@ function withCrlf(chunk: Uint8Array, followsCr: boolean): Uint8Array {
   const target = toDataView(out);
   let afterCr = followsCr;
   let n = 0;
-  for (let offset = 0; offset < length; ) {
+  for (let offset = 0; offset < length;) {
     // Fast path: copy four ordinary octets at a time.
     for (; !afterCr && offset + 4 < length; offset += 4, n += 4) {
       const word = source.getInt32(offset, true);

@@ -22,7 +22,7 @@ export const toDataView = (chunk: Uint8Array): DataView =>
 export function endOfPlainLines(view: DataView, start: number, length: number): number {
   let width = 0;
   let equalLines = 0;
-  for (let line = start; ; ) {
+  for (let line = start; ;) {
     const end = endOfPrintable(view, line, length);
     if (end + 2 > length || end - line > LINE_OCTETS_MAX || !hasPlainEnds(view, line, end)) return line;
     equalLines = end + 2 - line === width ? equalLines + 1 : 1;

@@ -46,7 +46,7 @@ function expand(body: Buffer, rawBytes: number): Buffer {
     windowOffset = (windowOffset + 1) % WINDOW_BYTES;
     if (size < rawBytes) out[size++] = octet;
   };
-  for (let next = 0; next < body.length && size < rawBytes; ) {
+  for (let next = 0; next < body.length && size < rawBytes;) {
     const control = body[next++]!;
     for (let bit = 0; bit < 8 && next < body.length; bit += 1) {
       if ((control & (1 << bit)) === 0) {

@@ -75,7 +75,7 @@ function codeBefore(text: string, index: number): number {
 function matchStart(automaton: Automaton, text: string, end: number, floor: number): number {
   let start = floor;
   let stateSet = automaton.start(text.codePointAt(end)!);
-  for (let index = end; index >= floor && stateSet.states.length > 0; ) {
+  for (let index = end; index >= floor && stateSet.states.length > 0;) {
     const code = codeBefore(text, index);
     stateSet = advance(automaton, stateSet, code);
     if (stateSet.hasMatch) start = index;
@@ -88,7 +88,7 @@ function matchEnd(automaton: Automaton, text: string, start: number, firstEnd: n
   const limit = Math.min(text.length, firstEnd + CONTEXT_CHARS);
   let end = firstEnd;
   let stateSet = automaton.start(codeBefore(text, start));
-  for (let index = start; index < limit && stateSet.states.length > 0; ) {
+  for (let index = start; index < limit && stateSet.states.length > 0;) {
     const code = text.codePointAt(index)!;
     stateSet = advance(automaton, stateSet, code);
     if (stateSet.hasMatch && index > end) end = index;

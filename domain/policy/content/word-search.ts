@@ -51,7 +51,7 @@ export class WordSearch<Value> {
 
   /** Passes over words and numbers that need no attention, and returns the position that it reached. */
   #skim(codes: Uint16Array, from: number, to: number): number {
-    for (let index = from; ; ) {
+    for (let index = from; ;) {
       const kind = this.#previous === SEPARATOR ? charKind(charClass(codes[index]!)) : this.#previous;
       if (kind === STANDALONE) return index;
       const symbols = kind === DIGIT ? PLAIN_DIGITS : PLAIN_LETTERS;

@@ -57,7 +57,7 @@ export class KeystrokeSet {
     to: number,
   ): { character: string; start: number; end: number }[] {
     const branches = [];
-    for (let start = from; start < to; ) {
+    for (let start = from; start < to;) {
       const character = this.#sorted[start]!.charAt(position);
       const end = this.#bisect(start, to, (member) => member.charAt(position) <= character);
       branches.push({ character, start, end });

@@ -97,7 +97,7 @@ export async function* exportChunks(
 }
 
 async function* readCheckpointsUntil(ledger: ExportSource, last: Position): AsyncGenerator<SignedHead> {
-  for (let from = 1n; ; ) {
+  for (let from = 1n; ;) {
     const chunk = await ledger.checkpoints(from, CHECKPOINT_BATCH_SIZE);
     for (const checkpoint of chunk) {
       if (checkpoint.position > last) return;

@@ -59,7 +59,7 @@ function readTarPath(header: Buffer): string {
 
 /** POSIX pax, "ustar Interchange Format". The entries that hold long names are text. */
 export async function readTar(bytes: Buffer, context: ReaderContext): Promise<void> {
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const header = bytes.subarray(offset, offset + TAR_BLOCK_BYTES);
     offset += TAR_BLOCK_BYTES;
     if (header.every((byte) => byte === 0)) continue;

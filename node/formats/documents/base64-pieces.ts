@@ -42,7 +42,7 @@ function findPiece(source: string, pattern: RegExp, from: number): Piece | null 
 
 /** Reads the shortest piece from its end, so that most characters of ordinary words are skipped. */
 export function findFirstPiece(source: string, from: number): Piece | null {
-  for (let start = from; start + PIECE_CHARACTERS_MIN <= source.length; ) {
+  for (let start = from; start + PIECE_CHARACTERS_MIN <= source.length;) {
     let index = start + PIECE_CHARACTERS_MIN - 1;
     while (index >= start && isCharacter(source.charCodeAt(index))) index -= 1;
     if (index < start) return findPiece(source, FIRST_PIECE, start);
@@ -62,7 +62,7 @@ export function collectPieces(source: string, first: Piece): Piece[] {
   const observation = CURRENT_OBSERVATION.exec(segmentStart)?.[1];
   const pieces: Piece[] = [];
   let characters = 0;
-  for (let piece: Piece | null = first; piece !== null; ) {
+  for (let piece: Piece | null = first; piece !== null;) {
     pieces.push(piece);
     characters += pieceLength(piece);
     piece =

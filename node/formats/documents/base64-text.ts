@@ -38,7 +38,7 @@ export function extractBase64(source: string): Base64Extraction {
   const files: DecodedFile[] = [];
   let text = '';
   let copied = 0;
-  for (let first = findFirstPiece(source, 0); first !== null; ) {
+  for (let first = findFirstPiece(source, 0); first !== null;) {
     let pieces = collectPieces(source, first);
     const last = pieces.at(-1)!;
     let file = decodePieces(source, pieces);

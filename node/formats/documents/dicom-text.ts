@@ -65,7 +65,7 @@ function* readElements(bytes: Buffer): Generator<DataElement> {
   const isBigEndian = bytes[0] === 0 && bytes[1] !== 0;
   const uint = (offset: number, size: number): number =>
     isBigEndian ? bytes.readUIntBE(offset, size) : bytes.readUIntLE(offset, size);
-  for (let offset = 0; offset + 8 <= bytes.length; ) {
+  for (let offset = 0; offset + 8 <= bytes.length;) {
     const group = uint(offset, 2);
     const tag = group * 0x1_0000 + uint(offset + 2, 2);
     if (group === ITEM_GROUP) {

@@ -39,7 +39,7 @@ const SHEET_ROWS = 0x1_00_00;
 
 /** Yields the type of each record, with its data and that of the records that continue it. */
 function* readRecords(stream: Buffer): Generator<[number, Buffer[]]> {
-  for (let position = 0; position + RECORD_HEADER_BYTES <= stream.length; ) {
+  for (let position = 0; position + RECORD_HEADER_BYTES <= stream.length;) {
     const type = stream.readUInt16LE(position);
     const chunks: Buffer[] = [];
     do {

@@ -204,7 +204,7 @@ export class FileReaderContext implements ReaderContext {
     const text = this.#pending;
     this.#pending = '';
     if (BASE64_LINE.test(text)) this.#encoded += text;
-    for (let offset = 0; offset < text.length; ) {
+    for (let offset = 0; offset < text.length;) {
       const full = offset + CHUNK_CHARACTERS;
       // A surrogate pair is not split.
       const end = (text.codePointAt(full - 1) ?? 0) > 0xffff ? full + 1 : full;

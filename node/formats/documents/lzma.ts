@@ -116,7 +116,7 @@ export class LzmaDecoder {
   /** Fills `output` from `start` on. The bytes before it are the dictionary. */
   decode(packed: Buffer, output: Buffer, start: number): void {
     const input = new RangeDecoder(packed);
-    for (let position = start; position < output.length; ) {
+    for (let position = start; position < output.length;) {
       const positionState = position & this.#positionMask;
       if (!input.decodeBit(this.#isMatch, this.#state * POSITION_STATES + positionState)) {
         output[position] = this.#decodeLiteral(input, output, position);

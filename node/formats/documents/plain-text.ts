@@ -51,7 +51,7 @@ export function decodePlainText(bytes: Uint8Array, { isMarkup = false } = {}): s
   const decoded = declared === '' ? null : decodeCharset(declared, buffer);
   if (decoded !== null) return decoded;
   let text = '';
-  for (let offset = 0; offset < buffer.length; ) {
+  for (let offset = 0; offset < buffer.length;) {
     const line = buffer.subarray(offset, buffer.indexOf(0x0a, offset) + 1 || buffer.length);
     text += isUtf8(line) ? line.toString() : decodeWestern(line);
     offset += line.length;

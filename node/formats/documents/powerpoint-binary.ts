@@ -110,7 +110,7 @@ async function readSlides(stream: Buffer, context: ReaderContext): Promise<void>
 
 /** A container's records follow its header, so one pass visits them all. */
 function* walkRecords(stream: Buffer): Generator<PptRecord> {
-  for (let start = 0; start + HEADER_BYTES <= stream.length; ) {
+  for (let start = 0; start + HEADER_BYTES <= stream.length;) {
     const flags = stream.readUInt16LE(start);
     const type = stream.readUInt16LE(start + 2);
     const end = start + HEADER_BYTES + stream.readUInt32LE(start + 4);

@@ -73,7 +73,7 @@ function findFormatting(streams: WordStreams, kind: typeof PARAGRAPHS, offset: n
 
 function parseProperties(list: Buffer): Map<number, Buffer> {
   const properties = new Map<number, Buffer>();
-  for (let cursor = 0; cursor + 3 <= list.length; ) {
+  for (let cursor = 0; cursor + 3 <= list.length;) {
     const sprm = list.readUInt16LE(cursor);
     const highByte = sprm === SPRM.tableDefinition ? (list[cursor + 3] ?? 0) : 0;
     const end = cursor + 2 + (OPERAND_BYTES[sprm >> 13] || 1 + list[cursor + 2]! + 256 * highByte);

@@ -81,6 +81,6 @@ function readStreamHeader(input: ByteCursor, context: ReaderContext): number {
 
 /** The index has a count, and two sizes per block. Each number ends with a byte below 128. */
 function skipIndex(input: ByteCursor, blockCount: number): void {
-  for (let remainingNumbers = 1 + 2 * blockCount; remainingNumbers > 0; )
+  for (let remainingNumbers = 1 + 2 * blockCount; remainingNumbers > 0;)
     if (input.u8() < 0x80) remainingNumbers -= 1;
 }

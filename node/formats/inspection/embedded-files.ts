@@ -52,7 +52,7 @@ export function extractEncodedFiles(source: string): SeparatedText {
 /** Returns the offset after the consecutive lines that match `line`, which must have the sticky flag. */
 function skipLines(text: string, start: number, line: RegExp): number {
   let end = start;
-  for (line.lastIndex = start; line.test(text); ) end = line.lastIndex;
+  for (line.lastIndex = start; line.test(text);) end = line.lastIndex;
   return end;
 }
 

@@ -20,7 +20,7 @@ export function plainTextBlocks(
 
 function linesToBlocks(lines: readonly TextLine[], depth: number, style: TextStyle): Block[] {
   const blocks: Block[] = [];
-  for (let i = 0; i < lines.length; ) {
+  for (let i = 0; i < lines.length;) {
     let end = i;
     if (lines[i]!.depth > depth) {
       while (end < lines.length && lines[end]!.depth > depth) end += 1;

@@ -85,7 +85,7 @@ export function readMetafileText(bytes: Buffer): string {
 }
 
 function* readEmfText(bytes: Buffer): Generator<TextRun> {
-  for (let offset = 0; offset + 8 <= bytes.length; ) {
+  for (let offset = 0; offset + 8 <= bytes.length;) {
     const record = bytes.subarray(offset, offset + Math.max(8, bytes.readUInt32LE(offset + 4)));
     offset += record.length;
     if (record.readUInt32LE(0) !== EMR_EXTTEXTOUTW || record.length < EMF_TEXT.end) continue;
@@ -100,7 +100,7 @@ function* readEmfText(bytes: Buffer): Generator<TextRun> {
 function* readWmfText(bytes: Buffer): Generator<TextRun> {
   const header = WMF_HEADER.exec(bytes.toString('latin1', 0, 64));
   if (header === null) return;
-  for (let offset = header[0].length; offset + 6 <= bytes.length; ) {
+  for (let offset = header[0].length; offset + 6 <= bytes.length;) {
     const record = bytes.subarray(offset, offset + Math.max(6, 2 * bytes.readUInt32LE(offset)));
     offset += record.length;
     if (record.length < 14) continue;

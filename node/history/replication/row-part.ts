@@ -8,7 +8,7 @@ export function createRowPart(store: RowStore, admit: (rows: Row[]) => Row[] = (
   return {
     respond: (origin, cursor) => store.readRows(origin, z.string().parse(cursor)),
     async pull(transfer) {
-      for (let { cursor } = transfer, hasMore = true; hasMore; ) {
+      for (let { cursor } = transfer, hasMore = true; hasMore;) {
         const page = await transfer.request(cursor, rowPageSchema);
         await transfer.store(async () => {
           const rows = admit(page.rows);

@@ -29,7 +29,7 @@ export class RelaxedBodyHash {
 
   update(chunk: Uint8Array): void {
     const bytes = asBuffer(chunk);
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       const next = bytes.subarray(start, start + BLOCK_BYTES);
       const isPending = this.#hasPendingSpace || this.#hasPendingCr;
       // A block that ends with a line leaves neither of those pending.

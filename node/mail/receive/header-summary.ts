@@ -46,7 +46,7 @@ export function readHeader(header: Buffer): HeaderSummary {
   let hasFrom = false;
   let hasKnownName = header.length === 0; // The message then starts with its own empty line.
   let startsWith: HeaderSummary['startsWith'] = 'field';
-  for (let offset = 0; offset < header.length; ) {
+  for (let offset = 0; offset < header.length;) {
     const end = findLineEnd(header, offset);
     const isFolded = isWhiteSpace(header[offset]);
     const name = isFolded ? undefined : readFieldName(header, offset, end);

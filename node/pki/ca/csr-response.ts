@@ -20,7 +20,7 @@ export function buildIssuerChain(
   candidates: readonly X509Certificate[],
 ): X509Certificate[] {
   const chain: X509Certificate[] = [];
-  for (let last = leaf; !last.isSelfIssued && chain.length < candidates.length; ) {
+  for (let last = leaf; !last.isSelfIssued && chain.length < candidates.length;) {
     const issuer = candidates.find((item) => item.subject.key === last.issuer.key && last.isSignedBy(item));
     if (!issuer) break;
     chain.push(issuer);

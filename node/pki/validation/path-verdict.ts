@@ -48,7 +48,7 @@ export async function evaluatePaths(
 ): Promise<PathVerdict> {
   const compromisedKeys = new Set<string>();
   let best: PathVerdict | null = null;
-  for (let checked = 0; checked < PATHS_MAX; ) {
+  for (let checked = 0; checked < PATHS_MAX;) {
     const next = paths.next();
     if (next.done) return best ?? toFaultVerdict(next.value);
     const path = next.value;

@@ -48,7 +48,7 @@ export async function readRemainingValues(
   first: ValueRange,
 ): Promise<void> {
   const { dn } = entry;
-  for (let range: ValueRange | undefined = first; range; ) {
+  for (let range: ValueRange | undefined = first; range;) {
     const { searchEntries } = await client.search(dn, {
       scope: 'base',
       attributes: [`${range.attribute};range=${range.to + 1}-${range.to + range.count}`],

@@ -62,7 +62,7 @@ export function openRotatedFile(folder: string, name: string, options: RotatedFi
     append(bytes) {
       if (fd === -1) open();
       if (sizeBytes > 0 && sizeBytes + bytes.length > fileBytesMax) rotate();
-      for (let offset = 0; offset < bytes.length; ) offset += writeSync(fd, bytes, offset);
+      for (let offset = 0; offset < bytes.length;) offset += writeSync(fd, bytes, offset);
       sizeBytes += bytes.length;
     },
     close() {

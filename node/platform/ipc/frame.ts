@@ -99,7 +99,7 @@ export function readFrameSync(fd: number): Buffer | null {
 
 function readExactly(fd: number, sizeBytes: number): Buffer | null {
   const bytes = Buffer.allocUnsafeSlow(sizeBytes);
-  for (let offset = 0; offset < sizeBytes; ) {
+  for (let offset = 0; offset < sizeBytes;) {
     const bytesRead = readSync(fd, bytes, offset, sizeBytes - offset, null);
     if (bytesRead === 0) return null;
     offset += bytesRead;

@@ -89,7 +89,7 @@ const isKnownProtocol = (protocol: number): boolean => protocol >> 4 <= 3 && (pr
 /** Only the checksum is used. What a balancer says about its own TLS connection proves nothing here. */
 function checkTlvs(header: Buffer, start: number): string | null {
   let hasChecksum = false;
-  for (let offset = start; offset < header.length; ) {
+  for (let offset = start; offset < header.length;) {
     const valueOffset = offset + 3;
     const end = valueOffset > header.length ? Infinity : valueOffset + header.readUInt16BE(offset + 1);
     if (end > header.length) return 'TLV cut short';

@@ -138,7 +138,7 @@ const toRemaining = (kind: RemainingKind, count: number, names: readonly string[
   count === 0 ? [] : [{ kind, count, names }];
 
 export async function* readAllEvents({ ledger }: LogPorts): AsyncGenerator<StoredEvent> {
-  for (let from = 1n; ; ) {
+  for (let from = 1n; ;) {
     const events = await ledger.read(from, PAGE_EVENTS);
     let yieldAtMs = performance.now() + TIME_SLICE_MS;
     for (const event of events) {

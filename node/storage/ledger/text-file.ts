@@ -166,7 +166,7 @@ class FileTextStore implements TextStore {
   #write({ start, bytes }: Block): void {
     try {
       this.#descriptors.appended ??= this.#files.create();
-      for (let offset = 0; offset < bytes.length; )
+      for (let offset = 0; offset < bytes.length;)
         offset += writeSync(this.#descriptors.appended, bytes, offset, bytes.length - offset, start + offset);
     } catch {
       this.#unwritten.push({ start, bytes: Buffer.from(bytes) });
@@ -186,7 +186,7 @@ class FileTextStore implements TextStore {
 function hashFile(file: number, bytes: number): Hash {
   const hash = createHash('sha256');
   const data = Buffer.allocUnsafe(Math.min(bytes, READ_BYTES));
-  for (let offset = 0; offset < bytes; ) {
+  for (let offset = 0; offset < bytes;) {
     const read = readSync(file, data, 0, Math.min(data.length, bytes - offset), offset);
     if (read === 0) break;
     hash.update(data.subarray(0, read));

@@ -137,7 +137,7 @@ export async function writeSystemEntries(
 /** Reads a whole small message, or the start of a large one. */
 function readLeadingChunks(chunks: Iterator<Uint8Array>): { buffered: Uint8Array[]; isComplete: boolean } {
   const buffered: Uint8Array[] = [];
-  for (let bufferedBytes = 0; bufferedBytes <= WRITE_BYTES; ) {
+  for (let bufferedBytes = 0; bufferedBytes <= WRITE_BYTES;) {
     const next = chunks.next();
     if (next.done) return { buffered, isComplete: true };
     buffered.push(next.value);

@@ -56,7 +56,7 @@ export function createSealedScratch(folder: string, memoryBytesMax = MEMORY_BYTE
   }
   return {
     write(piece) {
-      for (let offset = 0; offset < piece.length; ) {
+      for (let offset = 0; offset < piece.length;) {
         const part = piece.subarray(offset, offset + CHUNK_BYTES - lastChunkBytes);
         lastChunk ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
         lastChunk.set(part, lastChunkBytes);

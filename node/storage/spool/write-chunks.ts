@@ -7,7 +7,7 @@ import { freeBuffer } from '#node/platform/runtime/free-buffer.ts';
 
 /** `sealed` is unusable afterwards. */
 export function writeChunksSync(fd: number, sealed: readonly Uint8Array[]): void {
-  for (let rest = sealed; rest.length > 0; ) rest = remainingPieces(rest, writevSync(fd, rest));
+  for (let rest = sealed; rest.length > 0;) rest = remainingPieces(rest, writevSync(fd, rest));
   sealed.forEach(freeBuffer);
 }
 
@@ -17,7 +17,7 @@ export async function writeChunks(
   sealed: readonly Uint8Array[],
   position: number,
 ): Promise<void> {
-  for (let rest = sealed, offset = position; rest.length > 0; ) {
+  for (let rest = sealed, offset = position; rest.length > 0;) {
     const { bytesWritten } = await file.writev(rest, offset);
     offset += bytesWritten;
     rest = remainingPieces(rest, bytesWritten);

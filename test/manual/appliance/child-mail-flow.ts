@@ -77,7 +77,7 @@ await Promise.all(
   }),
 );
 const countLost = (): number => [...waiting].filter((to) => !arrived.has(to)).length;
-for (const endMs = Date.now() + SETTLE_MS; countLost() > 0 && Date.now() < endMs; ) await sleep(PAUSE_MS);
+for (const endMs = Date.now() + SETTLE_MS; countLost() > 0 && Date.now() < endMs;) await sleep(PAUSE_MS);
 const twice = [...arrived].flatMap(([to, times]) => (times > 1 ? [to] : []));
 console.log(
   JSON.stringify({

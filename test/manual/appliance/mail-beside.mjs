@@ -54,7 +54,7 @@ while (!existsSync(stop)) {
   await sleep(50);
 }
 const own = () => [...arrived.keys()].filter((id) => id !== undefined).length;
-for (const end = Date.now() + SETTLE_MS; own() < accepted && Date.now() < end; ) await sleep(200);
+for (const end = Date.now() + SETTLE_MS; own() < accepted && Date.now() < end;) await sleep(200);
 sink.close();
 const twice = [...arrived.values()].filter((times) => times > 1).length;
 console.log(JSON.stringify({ accepted, arrived: own(), twice, refusedForGood, triedAgain }));

@@ -15,7 +15,7 @@ export async function record(
   draftOf: (n: number) => NewEvent,
 ): Promise<void> {
   const ledger = createLedgerClient(layout.ledgerSocket);
-  for (let n = from; n < to; ) {
+  for (let n = from; n < to;) {
     const appended: Promise<unknown>[] = [];
     while (n < to && appended.length < BATCHES_AT_ONCE) {
       const batch = Array.from({ length: Math.min(BATCH, to - n) }, () => draftOf(n++));

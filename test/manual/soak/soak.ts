@@ -73,7 +73,7 @@ async function underLoad(
   const sending = account.send(gateway, kinds, perSecond, end.signal);
   const samples: Sample[] = [];
   try {
-    for (let read = 0; samples.length < SAMPLES; ) {
+    for (let read = 0; samples.length < SAMPLES;) {
       await wait(forMs / SAMPLES);
       const printed = gateway.output().slice(read);
       read += printed.lastIndexOf('\n') + 1;

@@ -91,7 +91,7 @@ export async function sendTraffic(
   for (const gateway of gateways)
     await until(() => offersStartTls(gateway.insidePort), WAIT_MS, gateway.output);
   const count = messages.length;
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     const batch = messages.slice(done, done + (count - done > SINGLE + BATCH ? BATCH : 1));
     clock.set(batch[0]?.atMs ?? 0);
     await Promise.all(

@@ -102,7 +102,7 @@ function readNumber(codes: Uint16Array, start: number, to: number, tokens: Token
 
 export function tokenise(codes: Uint16Array, from: number, to: number): Token[] {
   const tokens: Token[] = [];
-  for (let start = from; start < to; ) {
+  for (let start = from; start < to;) {
     const code = codes[start]!;
     const kind = charKind(charClass(code));
     if (kind === LETTER) start = readWord(codes, start, to, tokens);

@@ -18,7 +18,7 @@ export interface Mark {
 /** The index of the first mark that starts after `position`. The marks are in order. */
 export function indexAfter(marks: readonly Pick<Mark, 'start'>[], position: number): number {
   let low = 0;
-  for (let high = marks.length; low < high; ) {
+  for (let high = marks.length; low < high;) {
     const middle = (low + high) >>> 1;
     if (marks[middle]!.start <= position) low = middle + 1;
     else high = middle;

@@ -34,7 +34,7 @@ export class SignReader {
     this.#marks = [];
     this.#offset = offset;
     if (offset === 0 && from === 1) this.#add('break', 0, 0);
-    for (let start = from; start < to; ) {
+    for (let start = from; start < to;) {
       const lineFeed = text.indexOf('\n', start);
       const end = lineFeed < 0 ? to : Math.min(lineFeed, to);
       if (end > start) this.#readLine(text, codes, start, end);

@@ -106,7 +106,7 @@ export class TarReader {
   }
 
   async *#take(bytes: number): AsyncGenerator<Buffer> {
-    for (let remaining = bytes; remaining > 0; ) {
+    for (let remaining = bytes; remaining > 0;) {
       if (this.#buffered.length === 0) {
         const next = await this.#source.next();
         if (next.done) throw damagedBackupError('it ends too early');

@@ -121,7 +121,7 @@ async function* splitIntoParts(
   const part = Buffer.alloc(PART_BYTES);
   let filled = 0;
   for await (const chunk of content) {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const slice = chunk.subarray(offset, offset + PART_BYTES - filled);
       part.set(slice, filled);
       filled += slice.length;

@@ -135,7 +135,7 @@ async function zipFolder(folder: string): Promise<Buffer> {
 
 async function runJob(api: Api, bytes: Buffer, request: Omit<Input<'imports.start'>, 'id'>) {
   const id = randomUUID();
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const base64 = bytes.subarray(offset, offset + UPLOAD_CHUNK_BYTES).toString('base64');
     offset = (await api.imports.upload.mutate({ id, offset, base64 })).receivedBytes;
   }

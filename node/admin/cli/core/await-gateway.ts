@@ -13,7 +13,7 @@ export function waitingForRestarts(
 ): AdminClient {
   async function callWhenUp<T>(call: () => Promise<T>): Promise<T> {
     // A restart may have ended between the first attempt and the call to the supervisor.
-    for (let isLastAttempt = false; ; ) {
+    for (let isLastAttempt = false; ;) {
       try {
         return await call();
       } catch (error) {

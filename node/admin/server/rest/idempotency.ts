@@ -109,7 +109,7 @@ async function rejectRepeatedRun(deps: Deps, { started, ended }: ApiRequest, act
 
 /** Returns false only if the token has definitely recorded nothing after `position`. */
 async function mayHaveRecorded({ ledger }: Deps, actor: string, position: bigint): Promise<boolean> {
-  for (let from = position + 1n; from < position + SCAN_EVENTS_MAX; ) {
+  for (let from = position + 1n; from < position + SCAN_EVENTS_MAX;) {
     const events = await ledger.read(from, SCAN_BATCH_EVENTS);
     if (events.length === 0) return false;
     if (events.some((event) => event.actor === actor && !event.stream.startsWith(apiRequestStream(''))))

@@ -46,7 +46,7 @@ export class ChunkReader {
 
   /** Overwrites all of `target` and returns it. The caller must know that enough data remains. */
   fill(target: Buffer): Buffer {
-    for (let offset = 0; offset < target.length; ) {
+    for (let offset = 0; offset < target.length;) {
       if (this.isAtEnd) throw new RangeError('the data is shorter than when it was first read');
       const taken = this.#rest.subarray(0, target.length - offset);
       target.set(taken, offset);

@@ -36,7 +36,7 @@ export class PacketSplitter {
   #remainingBytes = 0;
 
   *split(chunk: Uint8Array): Generator<PacketChunk> {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (this.#remainingBytes > 0) {
         const octets = chunk.subarray(offset, offset + this.#remainingBytes);
         this.#remainingBytes -= octets.length;

@@ -41,7 +41,7 @@ function readArea(bytes: Buffer, start: number): { subpackets: Subpacket[]; end:
   if (start + lengthBytes > bytes.length) return { subpackets: [], end: bytes.length };
   const end = start + lengthBytes + bytes.readUIntBE(start, lengthBytes);
   const subpackets: Subpacket[] = [];
-  for (let offset = start + lengthBytes; offset < end; ) {
+  for (let offset = start + lengthBytes; offset < end;) {
     const { next, ...subpacket } = readSubpacket(bytes, offset);
     subpackets.push(subpacket);
     offset = next;

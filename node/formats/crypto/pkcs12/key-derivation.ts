@@ -68,7 +68,7 @@ export function pkcs12Kdf(request: Pkcs12KdfRequest): Buffer {
   const diversifier = Buffer.alloc(blockBytes, purpose);
   const input = Buffer.concat([repeatToBlocks(salt, blockBytes), repeatToBlocks(password, blockBytes)]);
   const blocks: Buffer[] = [];
-  for (let derivedBytes = 0; derivedBytes < length; ) {
+  for (let derivedBytes = 0; derivedBytes < length;) {
     let block = hash(name, Buffer.concat([diversifier, input]), 'buffer');
     for (let i = 1; i < iterations; i++) block = hash(name, block, 'buffer');
     blocks.push(block);

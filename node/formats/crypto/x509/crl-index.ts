@@ -31,7 +31,7 @@ export class CrlIndex {
     let count = 0;
     let hasCriticalExtension = false;
     let nextCriticalFlag = findCriticalFlag(der, start);
-    for (let offset = start; offset < end; ) {
+    for (let offset = start; offset < end;) {
       const next = entryEnd(der, offset, end);
       count += 1;
       if (nextCriticalFlag < next) {

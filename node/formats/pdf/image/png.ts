@@ -90,7 +90,7 @@ function readChunks(octets: Buffer): PngChunks | null {
   let palette: Buffer | null = null;
   let transparency: Buffer | null = null;
   const data: Buffer[] = [];
-  for (let offset = SIGNATURE_BYTES; offset + CHUNK_OVERHEAD_BYTES <= octets.length; ) {
+  for (let offset = SIGNATURE_BYTES; offset + CHUNK_OVERHEAD_BYTES <= octets.length;) {
     const sizeBytes = octets.readUInt32BE(offset);
     const kind = octets.toString('latin1', offset + 4, offset + 8);
     const body = octets.subarray(offset + 8, offset + 8 + sizeBytes);

@@ -97,7 +97,7 @@ function layOutTable(
 
 /** Groups the rows that row spans join. */
 function* groupSpannedRows(rows: readonly LaidOutCell[][]): Generator<LaidOutCell[][]> {
-  for (let row = 0; row < rows.length; ) {
+  for (let row = 0; row < rows.length;) {
     let end = row + 1;
     for (let i = row; i < end; i += 1) {
       for (const { gridCell } of rows[i]!) end = Math.max(end, i + gridCell.rows);

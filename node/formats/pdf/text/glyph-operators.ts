@@ -29,7 +29,7 @@ export function showGlyphOperators(
     return output.end();
   }
   const { glyphs } = shaped;
-  for (let i = 0; i < glyphs.length; ) {
+  for (let i = 0; i < glyphs.length;) {
     const { cluster } = glyphs[i]!;
     let end = i + 1;
     while (end < glyphs.length && glyphs[end]!.cluster === cluster) end += 1;

@@ -46,7 +46,7 @@ export function shapeText(
     drawn = '';
     original = '';
   };
-  for (let i = 0; i < text.length; ) {
+  for (let i = 0; i < text.length;) {
     const codePoint = text.codePointAt(i)!;
     const char = codePoint < 0x10000 ? text[i]! : text.slice(i, i + 2);
     i += char.length;

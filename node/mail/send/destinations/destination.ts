@@ -360,7 +360,7 @@ export class Destination {
       { destination: this.spec.key, server: firstServer },
       'deferred, trying the next server',
     );
-    for (let outcome = 'next-server'; outcome !== 'done'; ) {
+    for (let outcome = 'next-server'; outcome !== 'done';) {
       this.#redialling += 1;
       this.#failingOver.add(job);
       const connected = await this.#connect(tried, () => job.failedHandshake);

@@ -153,7 +153,7 @@ class ServerFollower implements FollowedServer {
   }
 
   async #pollServer(onResponse: () => void): Promise<void> {
-    for (let cursor = ''; !this.#stopped; ) {
+    for (let cursor = ''; !this.#stopped;) {
       if (this.#serverState !== this.#shared) await this.#register();
       const requests = this.#shared.isStandby ? 'standby' : ACCEPTS_REQUESTS;
       const response = await this.client.poll({

@@ -19,7 +19,7 @@ const TRAILING_PUNCTUATION = /[.,;:!?)\]}»”’*_]+$/;
 
 export function textHtml(lines: readonly TextLine[], depth = 0): Html {
   const blocks: Html[] = [];
-  for (let i = 0; i < lines.length; ) {
+  for (let i = 0; i < lines.length;) {
     let end = i;
     if (lines[i]!.depth > depth) {
       while (end < lines.length && lines[end]!.depth > depth) end += 1;

@@ -50,7 +50,7 @@ export class ResponseReader {
   }
 
   async *readBytes(count: number): AsyncIterable<Buffer> {
-    for (let remaining = count; remaining > 0; ) {
+    for (let remaining = count; remaining > 0;) {
       if (this.#buffered.length === 0) await this.#fill();
       const chunk = this.#take(remaining);
       remaining -= chunk.length;

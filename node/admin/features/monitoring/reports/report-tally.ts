@@ -109,7 +109,7 @@ async function moveRestoredCounts(
   await counter.countUntil(store, endedBy.atMs); // The backup's journals are newer than its counts.
   const later = await sumCountsAfter(store, endedBy.copiedUntilMs);
   const keys = new Set<string>();
-  for (let page = { ...NO_ROWS, hasMore: true }; page.hasMore; ) {
+  for (let page = { ...NO_ROWS, hasMore: true }; page.hasMore;) {
     page = await readRowPage(store, COPIED_COUNT_PREFIXES, page.cursor);
     await copies.writeRows(
       origin,

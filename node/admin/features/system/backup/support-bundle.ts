@@ -94,7 +94,7 @@ const describeMachine = () => ({
 
 async function readNewestEvents({ ledger }: ServiceDeps, head: bigint): Promise<object[]> {
   const summaries: object[] = [];
-  for (let from = head > EVENTS_MAX ? head - EVENTS_MAX + 1n : 1n; from <= head; ) {
+  for (let from = head > EVENTS_MAX ? head - EVENTS_MAX + 1n : 1n; from <= head;) {
     const events = await ledger.read(from, Number(head - from) + 1);
     if (events.length === 0) break;
     for (const { position, atMs, kind, node } of events)

@@ -95,7 +95,7 @@ function buildChain(
   nowMs: number,
 ): X509Certificate[] {
   const chain = [leaf];
-  for (let last = leaf; !isIssuerOf(last, last); ) {
+  for (let last = leaf; !isIssuerOf(last, last);) {
     const subject = last;
     const next = candidates.find(
       (candidate) =>

@@ -56,7 +56,7 @@ async function searchOmittedGroups(
 ): Promise<DirectoryResult> {
   const seen = new Set([...groups, ...users].map(({ dn }) => dnKey(dn)));
   const levels: DirectoryEntry[][] = [];
-  for (let level = groups; level.length > 0; ) {
+  for (let level = groups; level.length > 0;) {
     const unknownDns = level.flatMap(memberDns).filter((dn) => /^cn=/i.test(dn) && !seen.has(dnKey(dn)));
     const pendingKeys = new Set(unknownDns.map(dnKey));
     for (const key of pendingKeys) seen.add(key);

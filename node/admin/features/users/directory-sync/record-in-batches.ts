@@ -22,7 +22,7 @@ export async function recordInBatches<T>(
   meta: CommandMeta,
   buildDrafts: DraftBuilder<T>,
 ): Promise<void> {
-  for (let offset = 0; offset < changes.length; ) {
+  for (let offset = 0; offset < changes.length;) {
     const requestId = `${meta.requestId}|${offset}`;
     offset += await recordBatch(deps, buildDrafts, changes, offset, { ...meta, requestId });
   }

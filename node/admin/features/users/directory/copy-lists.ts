@@ -21,7 +21,7 @@ export async function copyLists(
   const copies = new Map<string, ImportedList>();
   for (const [list, header] of lists) {
     const entries = new Map<string, ListEntry>();
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const slice = JSON.parse(await fetchEntries({ list, from })) as ListEntry[];
       if (slice.length === 0) break;
       from += slice.length;

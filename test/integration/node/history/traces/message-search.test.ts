@@ -87,7 +87,7 @@ describe('the message search', () => {
   /** The IDs of the messages and the senders of the rejections on all pages, in the order of their times. A `!` marks a rejection. */
   async function searchAll(request: Partial<ListRequest>, source = traces): Promise<string[]> {
     const found: string[] = [];
-    for (let before: string | null = null; ; ) {
+    for (let before: string | null = null; ;) {
       const {
         rows,
         rejections = [],

@@ -51,7 +51,7 @@ export function mailPartsIn(seed: number, domain: string): { pieces: Uint8Array[
   const text = `${repeatRandomly(8, field)}${from}${repeatRandomly(8, field)}\r\n${body}`;
   const bytes = Buffer.from(text);
   const pieces: Uint8Array[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 1 + below(40);
     pieces.push(bytes.subarray(at, end));
     at = end;

@@ -23,7 +23,7 @@ function createWatchedFolder(t: TestContext) {
     /** Repeats until the file system's clock has ticked. */
     put(text: string): void {
       const readChangeTime = (): bigint => statSync(folder, { bigint: true }).ctimeNs;
-      for (const before = readChangeTime(); readChangeTime() === before; ) {
+      for (const before = readChangeTime(); readChangeTime() === before;) {
         writeFileSync(join(folder, 'draft'), text);
         renameSync(join(folder, 'draft'), join(folder, 'file'));
       }

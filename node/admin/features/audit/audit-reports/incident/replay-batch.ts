@@ -35,7 +35,7 @@ export async function replayBatch(
     keys.map((key) => [key, { atMs: 0 }]),
   );
   const ranges = toRanges(decisions.flatMap(({ acceptedAtMs, decidedAtMs }) => [acceptedAtMs, decidedAtMs]));
-  for (let fromFileMs = 0; ranges.length > 0 && fromFileMs !== Infinity; ) {
+  for (let fromFileMs = 0; ranges.length > 0 && fromFileMs !== Infinity;) {
     signal.throwIfAborted();
     const query = { ask: 'replay-today', position: todayPosition, ranges, fromFileMs } as const;
     const pages = (await queryGateways(query, TIMEOUT_MS)).flatMap(

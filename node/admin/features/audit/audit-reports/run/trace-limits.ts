@@ -88,10 +88,10 @@ async function findLosses(ledger: TraceLimitDeps['ledger'], { period, signal }: 
 
 /** Yields at least the events since `sinceMs`, in no particular order. */
 async function* readBackTo(ledger: TraceLimitDeps['ledger'], sinceMs: number): AsyncGenerator<StoredEvent> {
-  for (let last = (await ledger.head()).position; last > 0n; ) {
+  for (let last = (await ledger.head()).position; last > 0n;) {
     const first = last > BATCH_EVENTS ? last - BATCH_EVENTS + 1n : 1n;
     let isRecent = false;
-    for (let next = first; next <= last; ) {
+    for (let next = first; next <= last;) {
       const events = await ledger.read(next, Number(last - next) + 1);
       if (events.length === 0) break;
       yield* events;

@@ -226,7 +226,7 @@ export async function readAllPages<T>(
 ): Promise<T[]> {
   const items = [...firstPage.items];
   const seen = new Set<string>();
-  for (let { next } = firstPage; next !== undefined; ) {
+  for (let { next } = firstPage; next !== undefined;) {
     if (seen.has(next)) throw new CloudFailure('other', 'the provider returns the same page again');
     seen.add(next);
     const page = await fetchPage(next);

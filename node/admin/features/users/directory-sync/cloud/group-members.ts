@@ -18,7 +18,7 @@ export async function withMembers(
   const groups: CloudGroup[] = [];
   const externalMembers = new Map<string, CloudUser>();
   const seen = new Set(listed.map(({ id }) => id));
-  for (let level = listed; level.length > 0; ) {
+  for (let level = listed; level.length > 0;) {
     const memberLists = await readMembers(level.map(({ id }) => id));
     const nested: Omit<CloudGroup, 'members'>[] = [];
     for (const [index, group] of level.entries()) {

@@ -103,7 +103,7 @@ async function readAllPages(
   order: string,
 ): Promise<string[]> {
   const ids: string[] = [];
-  for (let before: string | null = null; ; ) {
+  for (let before: string | null = null; ;) {
     const { rows, next } = await listMessages(traces, { ...UNFILTERED, state, before, order });
     ids.push(...rows.map(({ spoolId }) => spoolId));
     if (next === null) return ids;
