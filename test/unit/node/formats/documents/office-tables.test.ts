@@ -42,6 +42,9 @@ describe('HTML', () => {
   it('labels the value of an input', () =>
     assertText('<html>No.<input name="txtBSN" value="42"><br>x', 'No. 42 \nx\n42\ntxt BSN: 42'));
 
+  it('keeps the text of a CDATA section, which a browser shows in SVG', () =>
+    assertText('<html><svg><text>4111 <![CDATA[1111 > <1111>]]></text></svg>', '4111 1111 > <1111>'));
+
   it('limits the output for huge spans and deep nesting without losing any cell', async () => {
     const wide = `<html><table><tr>${'<td rowspan=9999>a'.repeat(3_000)}${'<tr><td colspan=9999><td>b'.repeat(3_000)}`;
     const deep = `<html>${'<table><tr><td>a<td>b '.repeat(3_000)}`;
