@@ -16,8 +16,9 @@ import {
   certificateStream,
   type RevocationReason,
 } from '#domain/pki/certificates/certificate.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { publicRootsDecider } from '#domain/pki/certificates/public-roots.ts';
-import { trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { hasSuccessor, type KeyRevocationReason, keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
@@ -26,6 +27,7 @@ import { countOtherAdministrators } from '#node/admin/features/access/operators/
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import type { Change } from '#node/mail/offline/merge-rule.ts';
+import { readCa, readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { MergeContext, MergeItem } from './merge-context.ts';
@@ -162,6 +164,7 @@ export async function planRevocations(
   const pendingStreams = new Set(
     others.flatMap(({ sources, state }) => (state === 'pending' ? sources.map(({ stream }) => stream) : [])),
   );
+  const caStreams = await listActiveCaStreams(context);
   const items: MergeItem[] = [];
   for (const [stream, events] of context.streams) {
     for (const [index, source] of events.entries()) {
@@ -171,10 +174,22 @@ export async function planRevocations(
       const step: Step | null = pendingStreams.has(stream)
         ? { state: 'pending', apply: async () => (await revocation.plan(context, source))?.apply() }
         : ((await revocation.plan(context, source)) ?? (await planUnknownKey(context, events[0]!, source)));
-      if (step) items.push({ kind: 'revocation', sources: [source], ...step });
+      if (!step) continue;
+      // The diverged side had a successor for this CA, but a merged CA never issues.
+      const state = step.state === 'pending' && caStreams.has(stream) ? 'conflict' : step.state;
+      items.push({ kind: 'revocation', sources: [source], apply: step.apply, state });
     }
   }
   return items;
+}
+
+/** The streams in which an event can revoke or distrust the root, or a CA that currently issues. */
+async function listActiveCaStreams({ deps }: MergeContext): Promise<Set<string>> {
+  const { people, servers } = (await readIssuingCas(deps)).state;
+  const cas = await Promise.all([ROOT_CA_ID, people, servers].map((id) => readCa(deps, id)));
+  return new Set(
+    cas.flatMap((ca) => (ca ? [certificateStream(ca.facts.sha256), anchorStream(ca.facts.sha256)] : [])),
+  );
 }
 
 function isUndone(

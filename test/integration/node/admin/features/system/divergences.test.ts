@@ -42,6 +42,7 @@ import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { provisionOpenPgpKey, renewOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { findIssuingCa, readCa, readIssuingCas } from '#node/pki/ca/own-ca.ts';
+import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
 import { findOpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
@@ -56,6 +57,7 @@ import {
 } from '#node/storage/spool/quarantine-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 
 const SENDER = 'alice@example.org';
 const POLICY = pdfPolicySetting.initialState;
@@ -535,4 +537,28 @@ it('deletes the events once an operator has confirmed the loss of a conflicting 
   createDivergenceCleaner(current.deps)();
   assert.throws(readPreserved, { code: 'ENOENT' });
   assert.deepEqual(await service.list(), []);
+});
+
+it('does not revoke a CA that the cluster still uses, until it has a successor', async () => {
+  await Promise.all([old.stop(), current.stop()]);
+  old = toSide(await realParts());
+  await old.deps.ca.ensure(old.asActor());
+  current = toSide(await realParts(null, old.deps.layout));
+  service = divergencesService(current.deps);
+  firstDivergedPosition = (await old.deps.ledger.head()).position + 1n;
+  const root = (await readCa(current.deps))!.facts.sha256;
+  const usersCa = (await findIssuingCa(current.deps, 'people'))!.facts.sha256;
+  const serversCa = (await findIssuingCa(current.deps, 'servers'))!.facts.sha256;
+  await replaceRoot(old.deps, SETTINGS, async () => [usersCa, serversCa], old.asActor());
+  await rejoin();
+  const { certificates, cas } = current.models;
+  const getStatuses = () => [usersCa, serversCa].map((sha256) => certificates.get(sha256)?.status);
+
+  assert.equal(getCount((await merge()).conflicts, 'revocation'), 3);
+  assert.deepEqual(getStatuses(), ['known', 'known']);
+  assert.ok(cas.findAnchor(root));
+
+  await current.deps.ca.createIssuingCa('people', current.asActor());
+  assert.equal(getCount((await merge()).conflicts, 'revocation'), 2);
+  assert.deepEqual(getStatuses(), ['revoked', 'known']);
 });
