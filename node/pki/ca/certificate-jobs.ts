@@ -13,6 +13,7 @@ import { createReissueStep } from './reissue-job.ts';
 import { renewIntermediateCas, renewOpenPgpKeys, renewUserCertificates } from './renewal.ts';
 
 const RENEW_MS = HOUR_MS; // CRLs are renewed days before they expire, so hourly is often enough.
+const RENEW_CHECK_MS = 10_000;
 const POLL_MS = 2_000; // Short, so that an operator who starts a reissue sees progress at once.
 
 export interface CertificateJobOptions {
@@ -36,8 +37,23 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
   const wait = (ms: number): Promise<void> => pause(ms, signal);
   const step = createReissueStep({ ...options, ca: ports, ledger: ports.ledger, wait });
 
+  let renewAtMs = performance.now() + RENEW_MS;
+
+  /** A gateway that becomes the leader renews at once, because a CRL may have expired while there was none. */
+  async function checkLeader(): Promise<boolean> {
+    const isLeading = await isLeader('crl');
+    if (!isLeading) renewAtMs = 0;
+    return isLeading;
+  }
+
+  async function renewIfDue(): Promise<void> {
+    if (performance.now() < renewAtMs || !(await checkLeader())) return;
+    renewAtMs = performance.now() + RENEW_MS;
+    await renew(options);
+  }
+
   async function reissue(): Promise<void> {
-    while (!signal.aborted && (await isLeader('crl'))) {
+    while (!signal.aborted && (await checkLeader())) {
       const hasMoreWork = await step();
       if (!hasMoreWork) return;
     }
@@ -55,7 +71,7 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
     }
   };
   const running = [
-    repeat(() => renew(options), RENEW_MS, 'could not renew certificates, keys and CRLs'),
+    repeat(renewIfDue, RENEW_CHECK_MS, 'could not renew certificates, keys and CRLs'),
     repeat(reissue, POLL_MS, 'could not reissue certificates'),
   ];
   return async () => {
@@ -65,11 +81,10 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
 }
 
 async function renew(options: CertificateJobOptions): Promise<void> {
-  const { ports, certificateAuthority, models, node, nowMs, isLeader, log } = options;
-  if (!(await isLeader('crl'))) return; // Another gateway does it.
+  const { ports, certificateAuthority, models, node, nowMs, log } = options;
   const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'renewal', atMs: nowMs() };
+  await certificateAuthority.ensureCrl(meta); // First, so that no other failure lets a CRL expire.
   await renewIntermediateCas(ports, certificateAuthority, meta);
-  await certificateAuthority.ensureCrl(meta);
   await renewUserCertificates(ports, certificateAuthority, models, meta, (address, reason) =>
     log.warn({ address, why: reason }, 'certificate not renewed'),
   );

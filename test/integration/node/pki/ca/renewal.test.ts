@@ -8,10 +8,12 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { userDecider, userStream } from '#domain/users/user.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { startCertificateJobs } from '#node/pki/ca/certificate-jobs.ts';
 import { findIssuingCa, readCa } from '#node/pki/ca/own-ca.ts';
 import { renewIntermediateCas, renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { until } from '#test/support/gateway/until.ts';
 import {
   AT,
   meta,
@@ -41,6 +43,24 @@ before(async () => {
 after(() => gateway?.stop());
 
 describe('background renewal', () => {
+  it('replaces an expired CRL as soon as the cluster has a leader again', async (t) => {
+    const nowMs = AT + 610 * DAY_MS;
+    const leaderAnswers = [false];
+    const stop = startCertificateJobs({
+      ports: gateway.ports,
+      certificateAuthority: ca(),
+      models,
+      node: 'gateway-1',
+      nowMs: () => nowMs,
+      isLeader: async () => leaderAnswers.shift() ?? true,
+      log: { warn: assert.fail, error: assert.fail },
+    });
+    t.after(stop);
+    const isCurrent = async () => (await findIssuingCa(gateway.ports, 'people')).state.crl.nextUpdate > nowMs;
+    assert.equal(await isCurrent(), false);
+    await until(isCurrent, 60_000, () => 'the CRL is still expired');
+  });
+
   it('issues a new certificate a month before expiry, and keeps the old key for decryption', async () => {
     const renew = (day: number) =>
       renewUserCertificates(
