@@ -26,7 +26,10 @@ const MEMBER_POLL_MS = 500; // How soon `peer` starts after `sealgate cluster in
 
 const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
 
-/** `readSettings` rereads the file, and throws with a message for the operator. */
+/**
+ * Resolves before the processes are ready, so that a slow start can be stopped. `readSettings` rereads the file, and throws
+ * with a message for the operator.
+ */
 export async function superviseGateway(
   context: ProcessContext,
   args: readonly string[],
@@ -77,14 +80,19 @@ export async function superviseGateway(
       settings = next;
     },
   });
-  const notReady = (await started).map(({ name, problem }) => `  ${name}: ${problem}`);
-  // Keep going: the other processes work, and the admin UI may be the way to fix it.
-  if (notReady.length > 0)
-    console.log(['Sealgate is running, but these processes are not ready yet:', ...notReady].join('\n'));
-  void Promise.all(enabledProcesses.map(([, child]) => child.ready)).then(() => printReadyBanner(context));
-  downtimes.gatewayReady();
+  let isStopping = false;
+  void started.then((failed) => {
+    if (isStopping) return;
+    const notReady = failed.map(({ name, problem }) => `  ${name}: ${problem}`);
+    // Keep going: the other processes work, and the admin UI may be the way to fix it.
+    if (notReady.length > 0)
+      console.log(['Sealgate is running, but these processes are not ready yet:', ...notReady].join('\n'));
+    void Promise.all(enabledProcesses.map(([, child]) => child.ready)).then(() => printReadyBanner(context));
+    downtimes.gatewayReady();
+  });
   return {
     async stop() {
+      isStopping = true;
       downtimes.gatewayStopping();
       clearInterval(membershipPoll);
       await restarts.close();

@@ -17,8 +17,10 @@ export async function superviseWebmail(
   const { port, linkPort } = requireStandaloneWebmail(context.settings);
   await claimDataFolder(context, ['webmail']);
   const webmail = createSupervisedProcess('webmail', { main: MAIN, args }, () => context);
-  const [failed] = await awaitStartUp(new StartMonitor(new Map()), [webmail.start(context.settings)]);
-  if (failed) console.log(`The webmail server is not ready yet: ${failed.problem}`);
+  void awaitStartUp(new StartMonitor(new Map()), [webmail.start(context.settings)]).then(([failed]) => {
+    if (failed && webmail.isSupervised())
+      console.log(`The webmail server is not ready yet: ${failed.problem}`);
+  });
   void webmail.ready.then(() =>
     console.log(`The webmail server is ready: port ${port} for browsers, port ${linkPort} for gateways.`),
   );
