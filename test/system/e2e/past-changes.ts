@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { PublicKey } from 'openpgp';
 import type { AdminClient } from '#node/admin/client/admin-client.ts';
 import { formatPairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
@@ -209,7 +209,7 @@ async function changeKeys(context: ChangeContext): Promise<void> {
 /** Sets a backup plan, and has an administrator sign in and request approval of a new key for it. */
 async function changeBackups(context: ChangeContext): Promise<void> {
   const { gateway, password, run } = context;
-  const newKey = async (): Promise<string> => identityToRecipient(await generateIdentity());
+  const newKey = async (): Promise<string> => identityToRecipient(await generateX25519Identity());
   await runAll(context, [
     `backup set --keys ${await newKey()} --to ${gateway.folder} --every-hours 0`,
     'approvals demand export-private-key',

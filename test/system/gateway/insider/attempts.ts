@@ -1,6 +1,6 @@
 /** What the insider tries with each procedure that changes something. A new procedure needs a line in one of the two tables. */
 import { randomUUID } from 'node:crypto';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { alice } from '#test/support/gateway/webmail-stage.ts';
 import { MALLORY } from './insider.ts';
 import { BOB, BYSTANDER, PDF_CLIENT, RULES, type Scene, WEBMAIL_CLIENT } from './scene.ts';
@@ -286,7 +286,7 @@ export function attemptsIn(scene: Scene): Record<string, Attempt> {
     'system.setLogLevel': { level: 'debug', minutes: 5 },
     'settings.changeSystem': settingInput('protect.decryptAddress', MALLORY),
     'backups.set': async () => ({
-      keys: [await identityToRecipient(await generateIdentity())],
+      keys: [await identityToRecipient(await generateX25519Identity())],
       target: { kind: 'folder', path: insider.key.folder },
       everyHours: 0,
       atHourUtc: 0,
