@@ -15,8 +15,8 @@ const OTHER_METHODS = ['confirm', 'correct', 'requestCode', 'submitCode', 'signO
 
 /** By tab ID. `refreshAt` is the time from which a refresh is due, if one is. */
 const composers = new Map();
-/** By tab ID, the header of each message that is being sent. Its window may close before Thunderbird reports the result. */
-const outgoingHeaders = new Map();
+/** By tab ID, the last check of each message that is being sent. Its window may close before Thunderbird reports the result. */
+const lastChecks = new Map();
 
 /** @param {View} view */
 function buttonState({ hasButton, encrypt, phase, recipients, questions }) {
@@ -103,6 +103,11 @@ async function confirmSending(composer, warnings) {
   return isConfirmed;
 }
 
+async function checkHeader({ tabId, adapter }) {
+  const header = await adapter.repairHeader();
+  lastChecks.set(tabId, { adapter, header, repairs: adapter.countRepairs() });
+}
+
 /**
  * Another extension's listener may run after ours and replace the custom headers. Thunderbird calls listeners in the order
  * in which they were added, including one that is added meanwhile, so this one comes last.
@@ -111,7 +116,7 @@ function repairHeaderLast(composer) {
   composer.lastListener ??= async (tab) => {
     if (tab.id !== composer.tabId) return {};
     try {
-      outgoingHeaders.set(tab.id, await composer.adapter.repairHeader());
+      await checkHeader(composer);
       return {};
     } catch (error) {
       console.error(error);
@@ -130,7 +135,7 @@ messenger.compose.onBeforeSend.addListener(async (tab) => {
     await composer.adapter.restored;
     composer.adapter.forgetLists();
     const warnings = await composer.session.checkSend();
-    outgoingHeaders.set(tab.id, await composer.adapter.repairHeader());
+    await checkHeader(composer);
     if (warnings.length === 0) return { cancel: false };
     show(composer, composer.session.peek()).catch(console.error);
     if (!(await confirmSending(composer, warnings))) return { cancel: true };
@@ -153,9 +158,12 @@ messenger.compose.onBeforeSend.addListener(async (tab) => {
 
 /** Tells the user if another extension removed the header even later. Older versions of Thunderbird give no details. */
 messenger.compose.onAfterSend.addListener((tab, { details }) => {
-  const header = outgoingHeaders.get(tab.id) ?? null;
-  outgoingHeaders.delete(tab.id);
-  if (!details || SealgateCompose.hasHeader(details, header)) return;
+  const check = lastChecks.get(tab.id);
+  lastChecks.delete(tab.id);
+  if (!details || !check) return;
+  // The details describe the window, in which a poll may have restored the header too late for the message.
+  if (SealgateCompose.hasHeader(details, check.header) && check.adapter.countRepairs() === check.repairs)
+    return;
   const url = `header-lost.html?${new URLSearchParams({ subject: details.subject })}`;
   messenger.windows.create({ ...DIALOG, url });
 });

@@ -30,13 +30,14 @@ globalThis.SealgateCompose = (() => {
 
   /**
    * @param {number} tabId
-   * @returns {Adapter & { restored: Promise<void>, repairHeader: () => Promise<string | null>, forgetLists: () => void }}
+   * @returns {Adapter & { restored: Promise<void>, repairHeader: () => Promise<string | null>, countRepairs: () => number, forgetLists: () => void }}
    */
   function createAdapter(tabId) {
     const state = new Map();
     let hasReferences = false;
     /** The header that the message must carry. Another extension removes it whenever it sets its own headers. */
     let requiredHeader = null;
+    let repairs = 0;
     let pendingDetails = null;
     let recipients = null;
     const restored = restoreHeader().catch(console.error);
@@ -64,6 +65,7 @@ globalThis.SealgateCompose = (() => {
         requiredHeader = headerValue(details);
         return details;
       }
+      repairs += 1;
       await setHeader(tabId, details, requiredHeader, true);
       return messenger.compose.getComposeDetails(tabId);
     }
@@ -120,6 +122,7 @@ globalThis.SealgateCompose = (() => {
       draftState: { get: async (key) => state.get(key), set: async (key, value) => state.set(key, value) },
       restored,
       repairHeader: () => withDetails(repairHeader).then(() => requiredHeader),
+      countRepairs: () => repairs,
       forgetLists() {
         recipients = null;
       },
