@@ -22,6 +22,13 @@ const PAGE_TOPICS: Readonly<Record<string, string>> = {
   setup: '/setup/',
   changeLabel: '/approvals/',
   keyNote: '/certificates/',
+  addIn: '/add-in/',
+  cloud: '/cloud/',
+  drill: '/cluster/',
+  erasure: '/users/',
+  inboundTls: '/inbound-tls/',
+  machines: '/machines/',
+  directories: '/directories/',
 };
 const PARTS = ['start', 'rest', 'errors', ...Object.keys(PAGE_TOPICS)];
 
