@@ -49,6 +49,7 @@ const UNKNOWN = {
   certificate: `smime/${'ab'.repeat(32)}`,
   approval: '00000000-0000-4000-8000-000000000000',
   token: 'none-000000',
+  report: '00000000-0000-4000-8000-000000000001',
 };
 type ObjectIds = typeof UNKNOWN;
 let hospital: ObjectIds;
@@ -211,6 +212,8 @@ before(async () => {
     spoolId: quarantined.spoolId,
     holdId: quarantined.holdId,
     token: token.id,
+    report: (await callSuccessfully<{ id: string }>(harry, 'auditReports.compliance', { from: '2026-01-01' }))
+      .id,
     certificate: (await callSuccessfully<{ id: string }[]>(harry, 'certificates.of', { owner: alice }))[0]!
       .id,
     approval: (await callSuccessfully<{ id: string }[]>(harry, 'approvals.list'))[0]!.id,
@@ -333,6 +336,16 @@ function buildProbes(objectIds: ObjectIds): Record<string, (object | undefined)[
     'pdf.removeTemplate': [{ domain }],
     'tokens.make': [{ name: 'a', scope: ['read'], organisation }],
     'tokens.revoke': [{ id: objectIds.token, reason }],
+    // A report that starts has a random ID, so its content is checked in the next test.
+    'auditReports.access': [user, external].map((address) => ({ from: '2026-01-01', address })),
+    'auditReports.incident': [{ key: id }, { rule: objectIds.rule }, { address: external, organisation }].map(
+      (incident) => ({ from: '2026-01-01', ...incident }),
+    ),
+    'auditReports.compliance': [{ from: '2026-01-01', organisation }],
+    'auditReports.ruleSets': [{}, { organisation }],
+    'auditReports.status': [{ id: objectIds.report }],
+    'auditReports.file': [{ id: objectIds.report, format: 'csv' }],
+    'auditReports.cancel': [{ id: objectIds.report }],
     'audit.moment': [{ at: '#1' }],
     'audit.history': [
       ...[user, external].map((address) => ({ of: 'person', id: address })),
@@ -366,6 +379,7 @@ it("gives the same response for another organisation's objects as for objects th
         (text, [key, value]) => text.replaceAll(value, `<${key}>`),
         JSON.stringify([status, data, error?.message]),
       )
+      .replace(/^\[200,\{"id":"[\da-f-]{36}"\}/, '[200,<new ID>')
       .replaceAll(/"(Date|Message-ID|Received)","value":"[^"]*"/gi, '');
   }
   const unknown = buildProbes(UNKNOWN);
@@ -383,6 +397,21 @@ it("gives the same response for another organisation's objects as for objects th
   assert.equal(leaks.join('\n'), '');
   const [ownTest] = buildProbes(hospital)['policy.explain']!.slice(-1);
   assert.match(JSON.stringify(await callSuccessfully(harry, 'policy.explain', ownTest)), /Surgeons/);
+});
+
+it("leaves another organisation's mail out of its audit reports", async () => {
+  async function readReport(client: WebClient, kind: string, input: object): Promise<string> {
+    const { id } = await callSuccessfully(client, `auditReports.${kind}`, { from: '2026-01-01', ...input });
+    return eventually(async () => {
+      const status = await callSuccessfully(client, 'auditReports.status', { id });
+      return status.state === 'finished' ? JSON.stringify(status).replaceAll(mia, '') : undefined;
+    });
+  }
+  assert.match(await readReport(harry, 'incident', { address: mia }), MARKERS);
+  assert.doesNotMatch(await readReport(tina, 'incident', { address: mia }), MARKERS);
+  assert.match(await readReport(harry, 'incident', { key: hospital.certificate }), MARKERS);
+  assert.doesNotMatch(await readReport(tina, 'incident', { key: hospital.certificate }), MARKERS);
+  assert.doesNotMatch(await readReport(tina, 'compliance', {}), MARKERS);
 });
 
 it("applies an imported user list only to its own organisation's mail, until the list is shared", async () => {
