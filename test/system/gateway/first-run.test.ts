@@ -277,7 +277,7 @@ describe('changing the settings of a running gateway', () => {
     await assertRefused(
       'Network',
       'receive.listeners',
-      insideListeners(portOccupant.port, { address: '0.0.0.0' }),
+      insideListeners(portOccupant.port, { address: '0.0.0.0', peers: ['192.0.2.1'] }),
       /would be lost/,
     );
     await assertRefused('Network', 'send.mtaSts', false, /in the meantime/, { version: '0' });

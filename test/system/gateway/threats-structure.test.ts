@@ -86,8 +86,13 @@ describe('a message that crashes its worker', () => {
   const fields = 'a:\r\n'.repeat(990);
   const parts = Array.from({ length: 980 }, () => `--m\r\n${fields}\r\n`).join('');
   const bomb = buildMessage('t5', `Content-Type: multipart/mixed; boundary=m\r\n\r\n${parts}--m--\r\n`);
-  const countCrashes = (): number =>
-    stage.gateway.output().match(/worker failed while processing a message/g)?.length ?? 0;
+  /** A message that shared the worker is logged once too, and is then retried alone. */
+  const countCrashes = (spoolId: string): number =>
+    stage.gateway
+      .output()
+      .split('\n')
+      .filter((line) => line.includes(spoolId) && line.includes('worker failed while processing a message'))
+      .length;
 
   it('is reported to the responsible person if it comes from inside', async () => {
     await expectSuccess(
@@ -99,15 +104,15 @@ describe('a message that crashes its worker', () => {
   });
 
   it('is quarantined after the second crash, and other messages are delivered', async () => {
-    const earlierCrashes = countCrashes();
     const neighbours = Array.from({ length: 6 }, (_, i) =>
       stage.incoming({ id: `t5-neighbour-${i}`, entity: PLAIN }),
     );
-    const quarantined = await stage.held(await submitIncoming(bomb));
+    const spoolId = await submitIncoming(bomb);
+    const quarantined = await stage.held(spoolId);
     await Promise.all(neighbours);
     assert.equal(quarantined.reason, 'processing failed twice');
     assert.deepEqual(quarantined.recipients, [alice]);
-    assert.equal(countCrashes() - earlierCrashes, 2);
+    assert.equal(countCrashes(spoolId), 2);
     assertNoProcessEnded();
     await stage.incoming({ id: 't5-after', entity: PLAIN });
   });

@@ -5,6 +5,7 @@
  * @story
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import { testBrowser } from '#test/support/e2e/browser.ts';
@@ -271,6 +272,9 @@ describe('a sender', () => {
     const weber = 'alice.weber@example.org';
     const { notice } = await sendToMia('The old name');
     await stage.gateway.admin.mutate('people.rename', { address: alice, newAddress: weber, reason: 'test' });
+    // The confirmation is addressed to the author of the message, so `send` must know the new address.
+    const isForwarded = () => readFileSync(stage.gateway.layout.queueForwarding, 'utf8').includes(weber);
+    await until(isForwarded, WAIT_MS, stage.gateway.output);
     const mailto = new URL(/mailto:MAILER-DAEMON\S+/.exec(getText(notice))?.[0] ?? assert.fail(notice.text));
     await send(
       weber,
