@@ -96,7 +96,10 @@ it("shows the other gateway's alerts on the overview", async () => {
   browser = await openClusterPage(voter, 'administrator');
   browser.page.setDefaultTimeout(60_000);
   await browser.page.goto(voter.webUrl);
-  await browser.page.getByText(/gw-2 has \d+ active alert/).waitFor();
+  const notice = browser.page.getByText(/gw-2 has \d+ active alert/);
+  await notice.waitFor({ state: 'attached' });
+  if (await notice.isHidden()) await browser.page.getByText(/more items? to review/).click();
+  await notice.waitFor();
 });
 
 it('names the gateway that lacks a change during a cut', async () => {
