@@ -23,6 +23,15 @@ function readInstalledPackages() {
   }
 }
 
+/** The record cannot tell, because `npm install --package-lock-only` updates it without installing anything. */
+function readInstalledVersion(folder) {
+  try {
+    return JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8')).version;
+  } catch {
+    return undefined;
+  }
+}
+
 /** As npm and the native packages determine it. */
 export function detectLibc() {
   return existsSync('/usr/bin/ldd') && readFileSync('/usr/bin/ldd').includes('musl') ? 'musl' : 'glibc';
@@ -52,8 +61,11 @@ export function findWrongPackages({ withTools }) {
   const locked = readLockedPackages();
   const installed = readInstalledPackages();
   const isPresent = (folder) => folder in installed && existsSync(join(ROOT, folder, 'package.json'));
+  const hasOtherVersion = (folder) =>
+    isPresent(folder) && !locked[folder].link && readInstalledVersion(folder) !== locked[folder].version;
   const isLocked = (folder) =>
     folder in locked &&
+    !hasOtherVersion(folder) &&
     installed[folder].version === locked[folder].version &&
     installed[folder].integrity === locked[folder].integrity;
   return [

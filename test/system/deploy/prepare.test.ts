@@ -46,9 +46,9 @@ setTimeout(() => {
   const packages = locked.filter(([path, { dev, os }]) =>
     path && path !== process.env.SKIP && os?.[0] !== 'darwin' && (!dev || process.argv.includes('--include=dev')));
   fs.rmSync('node_modules', { recursive: true, force: true });
-  for (const [path] of packages) {
+  for (const [path, { version }] of packages) {
     fs.mkdirSync(path + '/bin', { recursive: true });
-    fs.writeFileSync(path + '/package.json', '{}');
+    fs.writeFileSync(path + '/package.json', JSON.stringify({ version }));
     fs.writeFileSync(path + '/bin/node', '#!/bin/sh\\nexit 1', { mode: 0o755 });
   }
   fs.rmdirSync('busy');
@@ -105,6 +105,8 @@ describe('the launcher', () => {
     const changes = {
       'an interrupted installation': () => rmSync(path(RECORD)),
       'a damaged record': () => writeFileSync(path(RECORD), '{"packages":'),
+      'an old package under a new record, as after npm install --package-lock-only': () =>
+        writeFileSync(path(`${RUNTIME}/package.json`), '{"version":"23.0.0"}'),
       'a removed native package': () => rmSync(path(BINDING), { recursive: true }),
       'no packages': () => rmSync(path('node_modules'), { recursive: true }),
       'another version': () => lock({ ...LOCKED, 'node_modules/library': { version: '1.0.1' } }),
